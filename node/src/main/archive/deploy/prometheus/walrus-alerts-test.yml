@@ -314,6 +314,28 @@ tests:
           - exp_labels: {severity: warning, node: "2"}
             exp_annotations:
               summary: "A scrub has found damage on node 2. Check its disk; 'walrus cluster health' shows any damage that is not repaired."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_health_reason{job="walrus",node="1",reason="object_store_unusable"}', values: 0+0x40 1+0x40}
+    alert_rule_test:
+      - {alertname: WalrusObjectStoreUnusable, eval_time: 43m, exp_alerts: []}
+      - alertname: WalrusObjectStoreUnusable
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: walrus}
+            exp_annotations:
+              summary: "A node cannot use the object store, so the disks fill up and history may be unreadable. 'walrus cluster health' says why."
+  - interval: 1m
+    input_series:
+      - {series: 'walrus_tiered_pending_bytes{job="walrus",node="1"}', values: 0+0x40 20e9+0x40}
+    alert_rule_test:
+      - {alertname: WalrusUploadsBehind, eval_time: 43m, exp_alerts: []}
+      - alertname: WalrusUploadsBehind
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: walrus}
+            exp_annotations:
+              summary: "More than 10 GB are waiting to be uploaded to the object store. 'walrus topic list' shows the topics."
   - name: a healthy node raises no alert
     interval: 1m
     input_series:

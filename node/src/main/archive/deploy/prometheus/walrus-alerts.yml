@@ -157,6 +157,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A scrub has found damage on node {{ $labels.node }}. Check its disk; 'walrus cluster health' shows any damage that is not repaired."
+      - alert: WalrusObjectStoreUnusable
+        expr: max by (job) (walrus_health_reason{reason="object_store_unusable"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A node cannot use the object store, so the disks fill up and history may be unreadable. 'walrus cluster health' says why."
+      - alert: WalrusUploadsBehind
+        expr: max by (job) (walrus_tiered_pending_bytes) > 10e9
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 10 GB are waiting to be uploaded to the object store. 'walrus topic list' shows the topics."
       - alert: WalrusDeadLetters
         expr: max by (job, topic, partition, group) (max_over_time(walrus_group_dead_letters[2m])) > 0
         labels: {severity: warning}

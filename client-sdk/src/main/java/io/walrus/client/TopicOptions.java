@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * How a topic is compressed and compacted, for {@link WalrusClient#register(String, TopicOptions)}
- * and {@link WalrusClient#configure}. Whatever is not set here stays as it is on the topic. Kafka's
- * clients see each option as a topic config.
+ * How a topic is compressed, compacted and tiered, for {@link WalrusClient#register(String,
+ * TopicOptions)} and {@link WalrusClient#configure}. Whatever is not set here stays as it is on the
+ * topic. Kafka's clients see each option as a topic config.
  */
 public final class TopicOptions {
 
@@ -75,6 +75,32 @@ public final class TopicOptions {
      */
     public TopicOptions setCompressed(boolean isCompressed) {
         return set(ConfigCommand.COMPRESSION_TYPE, isCompressed ? "" : "uncompressed");
+    }
+
+    /**
+     * Sets whether sealed segments are uploaded to the cluster's object store ({@code
+     * remote.storage.enable}). Unless the topic has a local limit, they then stay on the nodes for
+     * one hour. This has no effect on a compacted topic, or in a cluster without a store. Offloaded
+     * segments remain readable when it is turned off.
+     */
+    public TopicOptions setTiered(boolean isTiered) {
+        return set(ConfigCommand.REMOTE_STORAGE, Boolean.toString(isTiered));
+    }
+
+    /**
+     * Sets the age at which an uploaded segment leaves the nodes ({@code local.retention.ms}), or
+     * -1 for no limit.
+     */
+    public TopicOptions setLocalRetentionMillis(long millis) {
+        return set(ConfigCommand.LOCAL_RETENTION_MILLIS, Long.toString(millis));
+    }
+
+    /**
+     * Sets the local size of a partition above which uploaded segments leave the nodes ({@code
+     * local.retention.bytes}), or -1 for no limit, which is the default.
+     */
+    public TopicOptions setLocalRetentionBytes(long bytes) {
+        return set(ConfigCommand.LOCAL_RETENTION_BYTES, Long.toString(bytes));
     }
 
     /** Returns the options that are set, as {@link ConfigCommand} takes them. */

@@ -10,12 +10,16 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * CONFIG, which changes how all partitions of a topic are compressed and compacted. The settings
- * are Kafka's topic configs of the same names, and those that the request omits stay as they are.
+ * CONFIG, which changes how all partitions of a topic are compressed, compacted and tiered. The
+ * settings are Kafka's topic configs of the same names, and those that the request omits stay as
+ * they are.
  *
  * <p>The policy {@code compact} turns compaction on, even for a topic that was given that policy by
  * a release which kept every record. The topic's own retention limits continue to apply, and the
  * policy then becomes {@code compact,delete}. The cluster's rule no longer applies.
+ *
+ * <p>{@code remote.storage.enable=true} also sets a local retention of one hour, unless the topic
+ * or the request has a local limit.
  *
  * @param settings at least one name and its value; an empty value restores the default
  */
@@ -29,6 +33,9 @@ public record ConfigCommand(String topic, Map<String, String> settings)
     public static final String COMPACTION_LAG_MILLIS_MAX = "max.compaction.lag.ms";
     public static final String DIRTY_RATIO_MIN = "min.cleanable.dirty.ratio";
     public static final String SEGMENT_MILLIS = "segment.ms";
+    public static final String REMOTE_STORAGE = "remote.storage.enable";
+    public static final String LOCAL_RETENTION_MILLIS = "local.retention.ms";
+    public static final String LOCAL_RETENTION_BYTES = "local.retention.bytes";
 
     private static final long TOMBSTONE_MILLIS_DEFAULT = TimeUnit.DAYS.toMillis(1);
     private static final int SHOWN_LENGTH_MAX = 64;
@@ -37,16 +44,28 @@ public record ConfigCommand(String topic, Map<String, String> settings)
 
     private static final Map<String, Rule> RULES =
             Map.of(
-                    CLEANUP_POLICY, oneOf("compact", "delete"),
-                    COMPRESSION_TYPE, oneOf("zstd", "uncompressed"),
-                    TOMBSTONE_MILLIS, millis(0),
-                    COMPACTION_LAG_MILLIS_MIN, millis(0),
-                    COMPACTION_LAG_MILLIS_MAX, millis(1),
-                    SEGMENT_MILLIS, millis(1),
+                    CLEANUP_POLICY,
+                    oneOf("compact", "delete"),
+                    COMPRESSION_TYPE,
+                    oneOf("zstd", "uncompressed"),
+                    TOMBSTONE_MILLIS,
+                    millis(0),
+                    COMPACTION_LAG_MILLIS_MIN,
+                    millis(0),
+                    COMPACTION_LAG_MILLIS_MAX,
+                    millis(1),
+                    SEGMENT_MILLIS,
+                    millis(1),
+                    REMOTE_STORAGE,
+                    oneOf("true", "false"),
+                    LOCAL_RETENTION_MILLIS,
+                    limit("milliseconds"),
+                    LOCAL_RETENTION_BYTES,
+                    limit("bytes"),
                     DIRTY_RATIO_MIN,
-                            new Rule(
-                                    "a number from 0 to 1",
-                                    text -> text.matches("0(\\.\\d{1,30})?|1(\\.0{1,30})?")));
+                    new Rule(
+                            "a number from 0 to 1",
+                            text -> text.matches("0(\\.\\d{1,30})?|1(\\.0{1,30})?")));
 
     public ConfigCommand {
         TopicName.check(topic);
@@ -103,6 +122,12 @@ public record ConfigCommand(String topic, Map<String, String> settings)
 
     private static Rule oneOf(String... values) {
         return new Rule(String.join(" or ", values), List.of(values)::contains);
+    }
+
+    private static Rule limit(String unit) {
+        return new Rule(
+                "a number of " + unit + ", or -1 for no limit",
+                millis(0).accepts().or("-1"::equals));
     }
 
     private static Rule millis(long min) {

@@ -141,6 +141,10 @@ public enum HealthCode {
             Severity.RISK,
             "Node {node} cannot fetch the keys of the OIDC provider, so it uses those that it already has",
             "Check the provider and the node's OIDC options"),
+    OBJECT_STORE_UNUSABLE(
+            Severity.RISK,
+            "Node {node} cannot use the object store",
+            "New segments stay on the nodes, and reads of offloaded history may fail; run 'walrus doctor' with that node's settings"),
     OTHER(
             Severity.RISK,
             "Node {node} reports a problem that this release does not know",

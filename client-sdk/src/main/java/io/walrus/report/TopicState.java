@@ -3,6 +3,7 @@ package io.walrus.report;
 import io.walrus.report.ReportJson.OmitEmpty;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -27,6 +28,10 @@ import java.util.OptionalLong;
  * @param partitions 0 if the node runs a release without partitions
  * @param compression {@code on} or {@code off}; empty if the node cannot compress
  * @param compaction {@code on}, {@code awaits_opt_in}, or empty
+ * @param tiers empty unless the topic is tiered, or still has segments in the object store
+ * @param uploadedSegments the segments that are both on nodes and in the object store
+ * @param offloadedSegments the segments that are only in the object store. Both lists name only the
+ *     first of a merged run
  * @param partitionStates empty unless a whole topic with several partitions was requested
  */
 public record TopicState(
@@ -62,10 +67,40 @@ public record TopicState(
         Map<String, String> settings,
         String compression,
         @OmitEmpty String compaction,
+        Optional<Tiers> tiers,
+        @OmitEmpty List<Integer> uploadedSegments,
+        @OmitEmpty List<Integer> offloadedSegments,
         @OmitEmpty List<Summary> partitionStates) {
 
     /** What compaction has left of the topic offsets {@code [startOffset, endOffset)}. */
     public record Compacted(long startOffset, long endOffset, long records, long tombstones) {}
+
+    /**
+     * Where sealed segments are stored.
+     *
+     * @param uploads {@code on}, {@code off}, or why the setting has no effect: {@code no_store} or
+     *     {@code compacted}
+     * @param localBytes the size of one replica of those on the nodes, before compression
+     * @param remoteBytes the size of their objects
+     * @param pendingSegments how many have yet to be uploaded
+     * @param pendingBytes the size of these, before compression
+     */
+    public record Tiers(
+            String uploads,
+            long localBytes,
+            long remoteBytes,
+            long pendingSegments,
+            long pendingBytes) {
+        /** Adds another partition of the same topic. */
+        public Tiers plus(Tiers other) {
+            return new Tiers(
+                    uploads,
+                    localBytes + other.localBytes,
+                    remoteBytes + other.remoteBytes,
+                    pendingSegments + other.pendingSegments,
+                    pendingBytes + other.pendingBytes);
+        }
+    }
 
     /** The place of the oldest entry that can be read, which is inside a segment after a trim. */
     public record Start(int segment, long offset) {}

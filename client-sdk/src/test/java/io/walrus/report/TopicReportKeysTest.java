@@ -22,7 +22,9 @@ final class TopicReportKeysTest {
                 "retention":"unread","retention_of":"topic","first_segment":2,<"removed_holes":6,>
                 "removed_segments":{"1":10},"partitions":2,"partition":0,"start_offset":11,
                 "start_place":{"segment":2,"offset":1},"settings":{"a.b":"c"},"compression":"on"
-                <,"compaction":"on","partition_states":[{"partition":0,"topic_id":1,"leader_node":2,"current_segment":5,
+                <,"compaction":"on","tiers":{"uploads":"on","local_bytes":1,"remote_bytes":2,"pending_segments":3,"pending_bytes":4},
+                "uploaded_segments":[4],"offloaded_segments":[3],
+                "partition_states":[{"partition":0,"topic_id":1,"leader_node":2,"current_segment":5,
                 "start_offset":11,"last_sealed_entry_offset":30,"missing_segments":[2],"given_up_segments":[]}]>}
                 """);
     }

@@ -69,6 +69,10 @@ final class StateTable {
         boolean hasReplicas = isDetailed && !partitions.state().replicas().isEmpty();
         root.writeLine(
                 table(states, TopicStates.openEntries(connection, states), usage, hasReplicas)
+                        + TiersText.sumOf(states.values())
+                                .filter(tiers -> isDetailed)
+                                .map(tiers -> "\n\n" + TiersText.summary(tiers))
+                                .orElse("")
                         + (kafka.isEmpty() ? "" : "\n\n" + kafka.table()));
     }
 
@@ -122,6 +126,11 @@ final class StateTable {
                             .mapToLong(part -> state.sealedSegments().getOrDefault(part, 0L))
                             .sum();
         }
+        if (state.offloadedSegments().contains(segment)) {
+            held = "offloaded";
+        } else if (state.uploadedSegments().contains(segment)) {
+            held = "uploaded";
+        }
         row.add(last > segment ? segment + "-" + last : segment);
         row.add(state.missingSegments().contains(segment) ? lost : held);
         row.add(state.segmentLeaders().get(segment));
@@ -140,7 +149,8 @@ final class StateTable {
                 state.replicas().getOrDefault(segment, List.of()).stream()
                         .map(String::valueOf)
                         .collect(Collectors.joining(","));
-        row.add(nodes.isEmpty() ? null : nodes);
+        String none = state.offloadedSegments().contains(segment) ? "-" : null;
+        row.add(nodes.isEmpty() ? none : nodes);
         row.add(state.missingReplicas().getOrDefault(segment, 0));
     }
 

@@ -11,6 +11,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Retention;
 import io.walrus.report.MetricsReport;
+import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** The options that say how a topic is compressed and compacted. */
+/** The options that say how a topic is compressed, compacted and tiered. */
 final class StorageOptions {
 
     /** The feature level at which nodes compress and compact. */
@@ -84,6 +85,32 @@ final class StorageOptions {
     @Option(names = "--no-compress", description = "Leave sealed segments uncompressed.")
     private boolean stopsCompressing;
 
+    @Option(
+            names = "--tiered",
+            description =
+                    "Upload sealed segments to the cluster's object store, and keep only recent ones on the nodes.")
+    private boolean tiers;
+
+    @Option(
+            names = "--no-tiered",
+            description = "Stop uploading. Offloaded segments remain readable.")
+    private boolean stopsTiering;
+
+    @Option(
+            names = "--keep-local-age",
+            paramLabel = "TIME",
+            converter = MillisConverter.class,
+            description =
+                    "Drop an uploaded segment from the nodes at this age, such as 12h or 'unlimited'. Default: 1h, unless --keep-local-bytes is set.")
+    private @Nullable Long localMillis;
+
+    @Option(
+            names = "--keep-local-bytes",
+            paramLabel = "SIZE",
+            description =
+                    "Drop uploaded segments from the nodes when a partition exceeds this size per replica, such as 10GiB. Default: unlimited.")
+    private @Nullable String localBytes;
+
     /** Checks the options, and returns the settings that they stand for. */
     Map<String, String> settings(CommandLine command) {
         require(command, !(compacts && stopsCompacting), "use either --compact or --no-compact");
@@ -123,7 +150,27 @@ final class StorageOptions {
             require(command, segmentMillis > 0, "--segment-age must be at least 1ms");
             options.setSegmentMillis(segmentMillis);
         }
+        addTiering(command, options);
         return options.settings();
+    }
+
+    private void addTiering(CommandLine command, TopicOptions options) {
+        require(command, !(tiers && stopsTiering), "use either --tiered or --no-tiered");
+        if (tiers || stopsTiering) {
+            options.setTiered(tiers);
+        }
+        if (localMillis != null) {
+            options.setLocalRetentionMillis(localMillis == Long.MAX_VALUE ? -1 : localMillis);
+        }
+        if (localBytes != null) {
+            long bytes = ByteSize.parse(localBytes).orElse(-1L);
+            require(
+                    command,
+                    bytes >= 0 || localBytes.equals("unlimited"),
+                    "--keep-local-bytes must be a size such as 10GiB, or 'unlimited', got "
+                            + localBytes);
+            options.setLocalRetentionBytes(bytes);
+        }
     }
 
     private static void require(CommandLine command, boolean isValid, String message) {
@@ -187,6 +234,19 @@ final class StorageOptions {
         }
         if (compacts || compresses) {
             upgradeWarning(connection).ifPresent(root::note);
+        }
+        boolean hasLocalLimit = localMillis != null || localBytes != null;
+        if (tiers || compacts || hasLocalLimit) {
+            String uploads = TiersText.uploadsOf(TopicPartitions.of(connection, topic).state());
+            TiersText.obstacle(uploads)
+                    .filter(why -> hasLocalLimit || !uploads.equals("off"))
+                    .ifPresent(
+                            why ->
+                                    root.note(
+                                            "warning: "
+                                                    + topic
+                                                    + " is not uploaded, because "
+                                                    + why));
         }
     }
 

@@ -12,6 +12,7 @@ import io.walrus.cli.retention.RetentionText;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.report.TopicState;
+import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
 import java.util.List;
@@ -25,7 +26,7 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
         name = "config",
         description = {
-            "Show or set how a topic is compressed and compacted.",
+            "Show or set how a topic is compressed, compacted and tiered.",
             "Records that compaction removes cannot be recovered."
         })
 // Picocli sets the fields.
@@ -83,6 +84,14 @@ final class TopicConfigCommand extends ServerCommand implements Runnable {
                 time(set, ConfigCommand.COMPACTION_LAG_MILLIS_MAX, "unlimited"));
         table.row("tombstone-retention", time(set, ConfigCommand.TOMBSTONE_MILLIS, "1d"));
         table.row("min-dirty-ratio", set.getOrDefault(ConfigCommand.DIRTY_RATIO_MIN, "0.5"));
+        if (state.tiers().isPresent()) {
+            long bytes =
+                    Long.parseLong(set.getOrDefault(ConfigCommand.LOCAL_RETENTION_BYTES, "-1"));
+            table.row("tiered", TiersText.uploadsOf(state).equals("off") ? "off" : "on");
+            table.row(
+                    "keep-local-age", time(set, ConfigCommand.LOCAL_RETENTION_MILLIS, "unlimited"));
+            table.row("keep-local-bytes", bytes < 0 ? "unlimited" : ByteSize.text(bytes));
+        }
         root.writeLine(table.text());
         if ("awaits_opt_in".equals(state.compaction())) {
             root.note(
@@ -98,6 +107,8 @@ final class TopicConfigCommand extends ServerCommand implements Runnable {
             return byDefault;
         }
         long millis = Long.parseLong(text);
-        return millis == Long.MAX_VALUE ? "unlimited" : TimeSpan.text(Duration.ofMillis(millis));
+        return millis < 0 || millis == Long.MAX_VALUE
+                ? "unlimited"
+                : TimeSpan.text(Duration.ofMillis(millis));
     }
 }

@@ -8,6 +8,7 @@ import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.report.TopicState;
+import io.walrus.report.TopicState.Tiers;
 import io.walrus.report.Usage;
 import io.walrus.text.ByteSize;
 import java.util.ArrayList;
@@ -83,6 +84,10 @@ final class TopicListCommand extends ServerCommand implements Runnable {
         if (isCompressed) {
             table.numbers("SIZE").numbers("STORED");
         }
+        boolean isTiered = TiersText.sumOf(states.values()).isPresent();
+        if (isTiered) {
+            table.numbers("LOCAL").numbers("REMOTE").numbers("TO-UPLOAD");
+        }
         topics.forEach(
                 (name, partitions) -> {
                     String count =
@@ -98,9 +103,18 @@ final class TopicListCommand extends ServerCommand implements Runnable {
                         row.add(size.map(Usage.Size::bytes).map(ByteSize::text).orElse(null));
                         row.add(size.map(Usage.Size::storedBytes).map(ByteSize::text).orElse(null));
                     }
+                    if (isTiered) {
+                        addTiers(row, TiersText.sumOf(partitions.values()));
+                    }
                     table.row(row.toArray());
                 });
         return table.text();
+    }
+
+    private static void addTiers(List<Object> row, Optional<Tiers> tiers) {
+        row.add(tiers.map(Tiers::localBytes).map(ByteSize::text).orElse("-"));
+        row.add(tiers.map(Tiers::remoteBytes).map(ByteSize::text).orElse("-"));
+        row.add(tiers.map(Tiers::pendingBytes).map(ByteSize::text).orElse("-"));
     }
 
     private static List<Object> row(

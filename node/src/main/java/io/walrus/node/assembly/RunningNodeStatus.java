@@ -27,10 +27,12 @@ import io.walrus.node.operation.transaction.TransactionReport;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.segment.compaction.CleanerReport;
 import io.walrus.node.segment.scrub.Scrubber;
+import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.packed.PackReport;
+import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
@@ -237,6 +239,11 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     @Override
     public RebalanceReport rebalancing() {
         return wiring.dataPlane().map(DataPlaneWiring::rebalancing).orElse(RebalanceReport.IDLE);
+    }
+
+    @Override
+    public Optional<RemoteStore> remote() {
+        return Optional.ofNullable(wiring.store()).map(SegmentStore::remote);
     }
 
     @Override

@@ -58,6 +58,7 @@ public final class StartProblems {
         found.checkRaftAccess();
         found.checkFiles(warnings);
         found.checkStorage();
+        found.attempt("", () -> NodeEnvironment.checkStore(options.objectStore()));
         return List.copyOf(found.problems);
     }
 

@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
         modelTransformer = OptionFlags.class,
         footer = {
             "",
-            "Writes test data under the data directory for a few seconds. Each result is marked"
+            "Writes test data under the data directory for a few seconds, and to the object store. Each result is marked"
                     + " 'ok', 'note' or, for a serious problem, 'hurts'. Exits with code 1 if there is"
                     + " a serious problem. A port that is set to 0 is not checked."
         })
@@ -54,6 +54,7 @@ public final class DoctorCommand implements Callable<Integer> {
     @Mixin private final NodeSettings settings;
     @Spec private @Nullable CommandSpec spec;
 
+    private final Map<String, String> environment;
     private final PrintStream out;
     private final PrintStream err;
     private final LongSupplier nanoClock;
@@ -67,6 +68,7 @@ public final class DoctorCommand implements Callable<Integer> {
             PrintStream err,
             LongSupplier nanoClock) {
         this.settings = new NodeSettings(environment);
+        this.environment = environment;
         this.out = out;
         this.err = err;
         this.nanoClock = nanoClock;
@@ -99,6 +101,7 @@ public final class DoctorCommand implements Callable<Integer> {
         report.checkPort("raft", "--raft-port", hostOr(options.raftHost()), options.raftPort());
         report.checkPort("http", "--http-port", hostOr(options.httpHost()), options.httpPort());
         report.checkDisk(options.directory(), millis, nanoClock);
+        report.checkObjectStore(options.objectStore(), environment);
         report.lines().forEach(out::println);
         return report.seriousProblems() == 0 ? 0 : 1;
     }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.operation.backup.BackupCluster;
+import io.walrus.text.ByteSize;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +16,31 @@ import org.junit.jupiter.api.io.TempDir;
 final class TopicConfigCommandTest {
 
     @TempDir private Path dir;
+
+    @Test
+    void tieringKeepsAnHourLocallyByDefaultAndWarnsWhereItHasNoEffect() throws IOException {
+        try (var one = new BackupCluster(dir, 1)) {
+            assertThat(one.cli("topic create t --tiered").succeeded().err())
+                    .contains("has no object store");
+            assertThat(one.cli("topic config t").rows()).contains("tiered on", "keep-local-age 1h");
+            one.cli("topic config t --keep-local-age unlimited").succeeded();
+            one.cli("topic config t --tiered").succeeded();
+            assertThat(one.cli("topic config t").rows()).contains("keep-local-age unlimited");
+            assertThat(one.cli("topic config t --compact --yes").succeeded().err())
+                    .contains("compacted topics stay");
+
+            assertThat(one.cli("topic create u --keep-local-bytes 1GiB").succeeded().err())
+                    .contains("tiering is off");
+            one.cli("topic config u --tiered").succeeded();
+            assertThat(one.cli("topic config u").rows())
+                    .contains(
+                            "keep-local-age unlimited",
+                            "keep-local-bytes " + ByteSize.text(1L << 30));
+            assertThat(one.cli("topic config u --keep-local-bytes much").failedWith(2))
+                    .contains("must be a size");
+            assertThat(one.ask("CONFIG u local.retention.ms=-3")).startsWith("ERR BAD_REQUEST");
+        }
+    }
 
     @Test
     void topicIsCompactedAfterTheUpgradeAndCountsOnlyWhatRemains() throws IOException {

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.LongSupplier;
 
 /** Runs the checks of {@code walrus doctor}, and collects their findings in that order. */
@@ -60,6 +61,13 @@ public final class DoctorReport {
         findings.add(StorageCheck.zstd(ZstdLibrary.isUsable()));
         DiskCheck.growth(dataDir, System.currentTimeMillis()).ifPresent(findings::add);
         findings.addAll(SyncCheck.check(existing, millis, nanoClock));
+    }
+
+    /** Checks the object store, if the node has one. */
+    public void checkObjectStore(String location, Map<String, String> environment) {
+        if (!location.isEmpty()) {
+            findings.add(ObjectStoreCheck.check(location, environment));
+        }
     }
 
     /** Returns the number of findings that would cost data, speed or a start. */

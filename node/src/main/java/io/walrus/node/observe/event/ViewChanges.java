@@ -113,6 +113,10 @@ final class ViewChanges {
 
     private static void segments(Optional<TopicMetadata> old, TopicMetadata topic, Sink sink) {
         for (SegmentMetadata segment : topic.segments()) {
+            // Unfolding brings back segments that were sealed long ago.
+            if (segment.isOffloaded()) {
+                continue;
+            }
             SegmentState was =
                     old.flatMap(before -> before.segment(segment.number()))
                             .map(SegmentMetadata::state)

@@ -1,10 +1,13 @@
 package io.walrus.node.observe.health;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.Tiering;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.HealthCode;
@@ -29,9 +32,41 @@ public final class LocalFaults {
         add(faults, HealthCode.GROUP_NOT_LOADED, node, only(loads, false));
         add(faults, HealthCode.ENTRIES_UNREADABLE, node, only(damage, true));
         add(faults, HealthCode.REPLICAS_DAMAGED, node, only(damage, false));
-        add(faults, HealthCode.REQUESTS_FAILING, node, plane.failingRequests().stuck());
+        Optional<String> storeProblem = store.remote().problem();
+        storeProblem.ifPresent(
+                why -> faults.add(HealthReason.of(HealthCode.OBJECT_STORE_UNUSABLE, node, why)));
+        add(
+                faults,
+                HealthCode.REQUESTS_FAILING,
+                node,
+                plane.failingRequests().stuck().stream()
+                        .filter(one -> storeProblem.isEmpty() || !isOffloaded(view, one.topic()))
+                        .toList());
         add(faults, HealthCode.COMPACTION_STALLED, node, named(plane.cleaner().stuck()));
         return faults;
+    }
+
+    /** Returns what is wrong with a node's use of the object store, although no client notices. */
+    public static List<String> storeWarnings(int node, ClusterMetadata view, RemoteStore remote) {
+        List<String> warnings = new ArrayList<>();
+        Optional<String> used = view.tiering().map(Tiering::location);
+        Optional<String> own = remote.configured();
+        if (used.isPresent() && own.isPresent() && !used.equals(own)) {
+            warnings.add(
+                    "Node %d was started with --object-store %s, but uses the cluster's store %s. Give all nodes the same location."
+                            .formatted(node, own.get(), used.get()));
+        }
+        remote.deletionProblem()
+                .map(why -> "Node %d cannot delete expired objects (%s).".formatted(node, why))
+                .ifPresent(warnings::add);
+        return warnings;
+    }
+
+    /** An unusable store already explains why the readers of such a topic fail. */
+    private static boolean isOffloaded(ClusterMetadata view, String topic) {
+        return view.topic(topic).stream()
+                .flatMap(known -> known.segments().stream())
+                .anyMatch(SegmentMetadata::isOffloaded);
     }
 
     private static List<TopicFailure> named(List<TopicFailure> failures) {
@@ -94,14 +129,13 @@ public final class LocalFaults {
             StoredSegment segment, int node, ClusterMetadata view) {
         return segment.knownIn(view)
                 .filter(known -> !known.isSealedEmpty())
-                .map(known -> known.holders(view))
-                .filter(holders -> holders.contains(node))
+                .filter(known -> known.holders(view).contains(node))
                 .map(
-                        holders ->
+                        known ->
                                 new TopicFailure(
                                         segment.topic().name(),
                                         segment.toString(),
-                                        holders.size() == 1));
+                                        known.holders(view).size() == 1 && !known.isUploaded()));
     }
 
     private static List<TopicFailure> only(List<TopicFailure> failures, boolean isFinal) {

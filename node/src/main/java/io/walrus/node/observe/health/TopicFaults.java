@@ -79,11 +79,18 @@ public final class TopicFaults {
                 faultsOf(topic, view, nodes).getOrDefault(code, topic.lastSegment());
         String detail =
                 "segment %d of %s%s"
-                        .formatted(
-                                segment.number(),
-                                ClientTopics.nameOf(topic),
-                                segment.isGivenUp() ? "" : ", on nodes " + segment.replicas());
+                        .formatted(segment.number(), ClientTopics.nameOf(topic), placeOf(segment));
         return new HealthReason(code, 0, names.size(), topic.name(), detail);
+    }
+
+    private static String placeOf(SegmentMetadata segment) {
+        if (segment.isGivenUp()) {
+            return "";
+        }
+        return segment.isOffloaded()
+                ? ", whose object %s is missing or damaged; put it back into the object store if you have a copy"
+                        .formatted(segment.remote().orElseThrow().key())
+                : ", on nodes " + segment.replicas();
     }
 
     /** Returns the first segment with each kind of fault. */
@@ -103,6 +110,7 @@ public final class TopicFaults {
             }
             if (segment.state() == SegmentState.OPEN
                     || segment.isSealedEmpty()
+                    || segment.isUploaded()
                     || segment.isGivenUp()) {
                 continue;
             }

@@ -257,7 +257,7 @@ enum MetricName {
             "segments.lost",
             Type.GAUGE,
             "",
-            "Under-replicated segments that cannot be copied because no node holds them"),
+            "Segments that neither a node nor the object store holds"),
     COPIED_SEGMENTS(
             "segments.copying", Type.GAUGE, "", "Segments that are being copied to this node"),
     ENTRIES_TO_COPY(
@@ -300,6 +300,36 @@ enum MetricName {
             Type.COUNTER,
             "",
             "Extra replicas, on any node, that this node has removed"),
+    TIERED_LOCAL(
+            "tiered.local",
+            Type.GAUGE,
+            "bytes",
+            "Uncompressed size of one replica of the sealed segments that the cluster's tiered topics keep on nodes"),
+    TIERED_REMOTE(
+            "tiered.remote",
+            Type.GAUGE,
+            "bytes",
+            "Size of the cluster's segments in the object store"),
+    TIERED_PENDING_SEGMENTS(
+            "tiered.pending.segments",
+            Type.GAUGE,
+            "",
+            "Sealed segments in the cluster that have yet to be uploaded"),
+    TIERED_PENDING(
+            "tiered.pending",
+            Type.GAUGE,
+            "bytes",
+            "Uncompressed size of the segments that have yet to be uploaded"),
+    OBJECT_STORE_REQUESTS(
+            "object.store.requests",
+            Type.COUNTER,
+            "",
+            "Requests from this node to the object store; an upload counts once, however many parts it has"),
+    OBJECT_STORE_ERRORS(
+            "object.store.errors",
+            Type.COUNTER,
+            "",
+            "Requests from this node to the object store that have failed"),
     SCRUB_AGE(
             "scrub.age",
             Type.GAUGE,

@@ -17,6 +17,7 @@ import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.observe.status.ReaderLags;
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.StorageObserver;
+import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.NodeMemory;
@@ -121,6 +122,7 @@ public final class NodeMetrics implements StorageObserver {
         registerReplicas();
         registerRebalancing();
         registerScrubs();
+        registerTiering();
         registerDoors();
         registerSecurity();
         registerMemory();
@@ -237,6 +239,21 @@ public final class NodeMetrics implements StorageObserver {
         count(MetricName.REBALANCE_MOVED_SEGMENTS, node -> node.rebalancing().movedSegments());
         count(MetricName.REBALANCE_LEADER_TRANSFERS, node -> node.rebalancing().leaderTransfers());
         count(MetricName.REBALANCE_DROPPED_REPLICAS, node -> node.rebalancing().droppedReplicas());
+    }
+
+    private void registerTiering() {
+        gauge(MetricName.TIERED_LOCAL, node -> node.topicCounts().tiers().localBytes());
+        gauge(MetricName.TIERED_REMOTE, node -> node.topicCounts().tiers().remoteBytes());
+        gauge(
+                MetricName.TIERED_PENDING_SEGMENTS,
+                node -> node.topicCounts().tiers().pendingSegments());
+        gauge(MetricName.TIERED_PENDING, node -> node.topicCounts().tiers().pendingBytes());
+        count(
+                MetricName.OBJECT_STORE_REQUESTS,
+                node -> node.remote().map(RemoteStore::requests).orElse(0L));
+        count(
+                MetricName.OBJECT_STORE_ERRORS,
+                node -> node.remote().map(RemoteStore::errors).orElse(0L));
     }
 
     private void registerScrubs() {

@@ -78,7 +78,9 @@ record Outages(ClusterMetadata view, Set<Integer> live, boolean hasMetadataLeade
             return atLeader(storedName);
         }
         List<Integer> holders = sealed.get().holders(view);
-        return holders.isEmpty() || holders.stream().anyMatch(live::contains)
+        return holders.isEmpty()
+                        || sealed.get().isUploaded()
+                        || holders.stream().anyMatch(live::contains)
                 ? Optional.empty()
                 : Optional.of(
                         "segment %d is only on %s".formatted(sealed.get().number(), down(holders)));

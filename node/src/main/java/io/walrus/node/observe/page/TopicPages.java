@@ -7,6 +7,7 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.observe.ClientTopics;
+import io.walrus.node.observe.TopicTiers;
 import io.walrus.node.observe.page.Listing.Page;
 import io.walrus.node.observe.report.TopicReports;
 import io.walrus.node.observe.status.LiveReplicas;
@@ -18,6 +19,7 @@ import io.walrus.protocol.ReadableEntries;
 import io.walrus.report.PartitionStatus;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ReportJson.Inline;
+import io.walrus.report.TopicState.Tiers;
 import io.walrus.report.Usage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -50,7 +52,8 @@ public final class TopicPages {
             int replicas,
             long missingReplicas,
             @ReportJson.Key("isCompacted") boolean isCompacted,
-            Totals totals) {}
+            Totals totals,
+            Optional<Tiers> tiers) {}
 
     record Settings(
             long id,
@@ -166,7 +169,8 @@ public final class TopicPages {
                                         view.replicasOf(topic),
                                         missingReplicas(partitions),
                                         TopicSettings.isCompactionEnabled(topic.settings()),
-                                        totals));
+                                        totals,
+                                        tiersOf(partitions)));
     }
 
     private CompletionStage<Map<String, Long>> kafkaGroupCounts() {
@@ -208,6 +212,12 @@ public final class TopicPages {
                 sizes.stream().map(Usage::total).reduce(Usage.Size.NONE, Usage.Size::plus);
         return new Totals(
                 entries, isComplete, Optional.of(size.bytes()), Optional.of(size.storedBytes()));
+    }
+
+    private Optional<Tiers> tiersOf(List<TopicMetadata> partitions) {
+        return partitions.stream()
+                .flatMap(one -> TopicTiers.of(view, one).stream())
+                .reduce(Tiers::plus);
     }
 
     private long missingReplicas(List<TopicMetadata> partitions) {

@@ -6,6 +6,7 @@ import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.node.observe.TopicTiers;
 import io.walrus.node.observe.status.LiveReplicas;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.protocol.TopicName;
@@ -27,14 +28,16 @@ record StateReport(ClusterMetadata view, TopicMetadata topic) {
         Predicate<SegmentMetadata> isSplit = one -> one.isMergeOnly() && !one.isLost(view);
         Map<Integer, Integer> merged =
                 bySegment(isSplit, one -> one.number() + one.parts().size() - 1);
-        return new StateReport(view, topic.unmerged(isSplit)).build(name, counts, status, merged);
+        return new StateReport(view, topic.unmerged(isSplit))
+                .build(name, counts, status, merged, this);
     }
 
     private TopicState build(
             String name,
             NodeReports.OpenCounts counts,
             NodeStatus status,
-            Map<Integer, Integer> merged) {
+            Map<Integer, Integer> merged,
+            StateReport stored) {
         var live = new LiveReplicas(view, status);
         String compaction = TopicSettings.awaitsOptIn(topic.settings()) ? "awaits_opt_in" : "on";
         return new TopicState(
@@ -74,6 +77,9 @@ record StateReport(ClusterMetadata view, TopicMetadata topic) {
                 topic.settings(),
                 TopicSettings.isCompressionEnabled(topic.settings()) ? "on" : "off",
                 TopicSettings.isCompacted(topic.settings()) ? compaction : "",
+                TopicTiers.of(view, stored.topic),
+                stored.numbers(one -> one.isUploaded() && !one.isOffloaded()),
+                stored.numbers(SegmentMetadata::isOffloaded),
                 topic.partitions() > 1 && !TopicName.hasPartition(name)
                         ? summaries(name)
                         : List.of());

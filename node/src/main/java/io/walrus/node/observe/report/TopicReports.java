@@ -59,7 +59,8 @@ public final class TopicReports {
             OptionalLong entries,
             List<Integer> replicas,
             int missingReplicas,
-            @OmitEmpty long firstOffset) {}
+            @OmitEmpty long firstOffset,
+            @OmitEmpty boolean isUploaded) {}
 
     private final NodeStatus status;
 
@@ -165,6 +166,7 @@ public final class TopicReports {
                         : status.readableCount(topic, segment),
                 segment.holders(status.view()).stream().sorted().toList(),
                 live.missing(topic, segment),
-                beginning.segment() == segment.number() ? beginning.offset() : 0);
+                beginning.segment() == segment.number() ? beginning.offset() : 0,
+                segment.isUploaded());
     }
 }

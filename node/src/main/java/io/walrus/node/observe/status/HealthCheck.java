@@ -164,6 +164,7 @@ public final class HealthCheck {
             }
         }
         parts.plane().scrubber().warning().ifPresent(warnings::add);
+        warnings.addAll(LocalFaults.storeWarnings(self.id(), self.view(), parts.store().remote()));
         return new NodeCondition(
                 self.id(),
                 self.metadataLeader(),
@@ -188,6 +189,10 @@ public final class HealthCheck {
                 waiting.add(
                         "avoiding the nearly full disk of node %d (level 8)".formatted(self.id()));
             }
+        }
+        if (self.view().featureLevel() < FeatureLevel.SAFEGUARDS
+                && parts.store().remote().configured().isPresent()) {
+            waiting.add("using the object store (level 10)");
         }
         return waiting;
     }

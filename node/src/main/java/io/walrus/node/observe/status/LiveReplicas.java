@@ -42,7 +42,7 @@ public final class LiveReplicas {
     }
 
     int missing(TopicMetadata topic, SegmentMetadata segment, List<Integer> lagging) {
-        if (segment.isSealedEmpty() || segment.isGivenUp()) {
+        if (segment.isSealedEmpty() || segment.isGivenUp() || segment.isOffloaded()) {
             return 0;
         }
         int held = 0;

@@ -15,6 +15,7 @@ import io.walrus.node.segment.scrub.Scrubber;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackReport;
+import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Limit;
@@ -90,6 +91,11 @@ public interface NodeStatus {
     /** This node's progress in rebalancing. */
     default RebalanceReport rebalancing() {
         return RebalanceReport.IDLE;
+    }
+
+    /** This node's access to the object store; empty until its storage exists. */
+    default Optional<RemoteStore> remote() {
+        return Optional.empty();
     }
 
     default Scrubber.Totals scrubs() {

@@ -5,7 +5,7 @@ package io.walrus.node.observe.status;
  *
  * @param segments those with too few replicas; 0: all entries have their replicas
  * @param replicas how many these lack together
- * @param lost how many of the segments cannot be copied, because no node has them any more
+ * @param lost the segments that neither a node nor the object store has any more
  * @param lagging how many of the segments count only because a follower lags behind this node;
  *     other nodes do not know of them
  */

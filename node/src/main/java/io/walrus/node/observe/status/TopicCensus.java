@@ -6,6 +6,8 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.observe.ChangedTopics;
+import io.walrus.node.observe.TopicTiers;
+import io.walrus.report.TopicState.Tiers;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,12 +27,18 @@ public final class TopicCensus {
      * @param replicas without the followers that lag
      */
     public record Counts(
-            long topics, long partitions, Map<Integer, Long> ledByNode, ReplicaCounts replicas) {
+            long topics,
+            long partitions,
+            Map<Integer, Long> ledByNode,
+            ReplicaCounts replicas,
+            Tiers tiers) {
 
         public long ledBy(int node) {
             return ledByNode.getOrDefault(node, 0L);
         }
     }
+
+    private static final Tiers NO_TIERS = new Tiers("", 0, 0, 0, 0);
 
     private final ChangedTopics changes = new ChangedTopics();
     private final Map<Integer, Long> ledByNode = new HashMap<>();
@@ -44,6 +52,7 @@ public final class TopicCensus {
     private long shortSegments;
     private long missingReplicas;
     private long lostSegments;
+    private Tiers tiers = NO_TIERS;
 
     /** Notes which topics have changed. Without these calls, each new view is compared in full. */
     public void onChange(ViewChange change) {
@@ -67,7 +76,8 @@ public final class TopicCensus {
                         view.nodes(),
                         view.draining(),
                         view.replicationFactor(),
-                        view.featureLevel());
+                        view.featureLevel(),
+                        view.tiering().isPresent());
         if (now.equals(conditions)) {
             for (String name : changes.between(counted, view)) {
                 counted.topic(name).ifPresent(old -> add(old, -1, view, live));
@@ -76,6 +86,7 @@ public final class TopicCensus {
         } else {
             topics = partitions = shortSegments = missingReplicas = lostSegments = 0;
             ledByNode.clear();
+            tiers = NO_TIERS;
             view.topics().values().forEach(topic -> add(topic, 1, view, live));
         }
         counted = view;
@@ -84,7 +95,19 @@ public final class TopicCensus {
                 topics,
                 partitions,
                 Map.copyOf(ledByNode),
-                new ReplicaCounts(shortSegments, missingReplicas, lostSegments, 0));
+                new ReplicaCounts(shortSegments, missingReplicas, lostSegments, 0),
+                tiers);
+    }
+
+    private void addTiers(Tiers sizes, long sign) {
+        tiers =
+                tiers.plus(
+                        new Tiers(
+                                "",
+                                sign * sizes.localBytes(),
+                                sign * sizes.remoteBytes(),
+                                sign * sizes.pendingSegments(),
+                                sign * sizes.pendingBytes()));
     }
 
     private void add(TopicMetadata topic, long sign, ClusterMetadata view, LiveReplicas live) {
@@ -93,11 +116,14 @@ public final class TopicCensus {
             if (missing > 0) {
                 shortSegments += sign;
                 missingReplicas += sign * missing;
-                lostSegments += segment.isMissing(view) ? sign : 0;
+            }
+            if ((missing > 0 || segment.isOffloaded()) && segment.isMissing(view)) {
+                lostSegments += sign;
             }
         }
         if (!topic.isInternal()) {
             partitions += sign;
+            TopicTiers.of(view, topic).ifPresent(sizes -> addTiers(sizes, sign));
             topics += topic.partition() == 0 ? sign : 0;
             if (topic.lastSegment().state() == SegmentState.OPEN) {
                 ledByNode.merge(topic.lastSegment().leaderNode(), sign, Long::sum);

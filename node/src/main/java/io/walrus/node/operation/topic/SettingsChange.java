@@ -39,6 +39,8 @@ public final class SettingsChange {
      */
     private static final RetentionRule UNREAD = new RetentionRule(0, 0, 0, true);
 
+    private static final long LOCAL_MILLIS_DEFAULT = 3_600_000;
+
     private SettingsChange() {}
 
     /** Returns the settings to store for a new topic. */
@@ -99,6 +101,12 @@ public final class SettingsChange {
             ClusterMetadata view, TopicMetadata topic, Map<String, String> edits) {
         Map<String, String> wanted = new TreeMap<>(topic.settings());
         wanted.putAll(edits);
+        if ("true".equals(edits.get(TopicSettings.REMOTE_STORAGE))
+                && !wanted.containsKey(TopicSettings.LOCAL_RETENTION_BYTES)) {
+            // With Kafka's default, nothing would ever leave the nodes.
+            wanted.putIfAbsent(
+                    TopicSettings.LOCAL_RETENTION_MILLIS, Long.toString(LOCAL_MILLIS_DEFAULT));
+        }
         edits.keySet().forEach(name -> wanted.remove(name, ""));
         Optional<RetentionRule> rule =
                 TopicSettings.isCompacted(wanted) ? topic.retention() : ownRuleOf(topic);

@@ -95,8 +95,13 @@ final class StoreWatch {
         if (!startNanos.isEmpty() && isSlow(startNanos.get(0))) {
             return Optional.of("a request has had no answer for more than " + SLOW_SECONDS + " s");
         }
-        return faultOf(Access.READ)
-                .or(() -> faultOf(Access.WRITE).map(fault -> "cannot write: " + fault));
+        Optional<String> read = faultOf(Access.READ);
+        Optional<String> write = faultOf(Access.WRITE);
+        if (write.isEmpty() || write.equals(read)) {
+            return read;
+        }
+        // The marker may be absent only because the store has refused to create it.
+        return Optional.of("cannot write: " + write.get() + read.map("; "::concat).orElse(""));
     }
 
     synchronized Optional<String> faultOf(Access access) {

@@ -16,6 +16,8 @@ const storedName = name => name.replace(/@0$/, '');
 
 const nodes = ids => `${ids.length === 1 ? 'node' : 'nodes'} ${ids.join(', ')}`;
 
+const place = (ids, isUploaded) => [ids.length > 0 && `on ${nodes(ids)}`, isUploaded && 'in the object store'].filter(Boolean).join(' and ') || 'not on any node';
+
 /** The map of one topic, or of all. */
 export function segmentList(topic) {
   let map = null;
@@ -140,7 +142,7 @@ class SegmentMap {
     const cells = shown.map((segment, i) => this.cell(topic, segment, !this.isNow && i === shown.length - 1));
     if (first > 1) cells.unshift(el('span', {className: 'more'}, `${count(first - 1)} earlier`));
     const holders = [...new Set(shown.flatMap(segment => segment.replicas))].sort((a, b) => a - b);
-    const where = holders.length > 0 ? `on ${nodes(holders)}` : 'not on any node';
+    const where = place(holders, shown.some(segment => segment.uploaded));
     const about = [totals(topic), where, ...(isPartition ? [] : [`keeps ${kept(topic)}`])];
     return el('div', {className: isPartition ? 'row partition' : 'row'}, el('div', {className: 'name'}, isPartition ? topic.name : link(topicAddress(topic.name), topic.name), ...about.map(text => el('small', {}, text))), el('div', {className: 'cells'}, ...cells));
   }
@@ -149,7 +151,7 @@ class SegmentMap {
     const state = wasOpen ? 'open' : segment.state;
     const says = `${topic.name}, segment ${segment.number}: node ${segment.leader}, ${state}`
       + (segment.entries === undefined || wasOpen ? '' : `, ${entryCount(segment.entries)}`) + `, epoch ${segment.epoch}`
-      + (segment.replicas.length > 0 ? `, on ${nodes(segment.replicas)}` : ', not on any node')
+      + `, ${place(segment.replicas, segment.uploaded)}`
       + (segment.missingReplicas > 0 ? `, ${segment.missingReplicas} replica${segment.missingReplicas === 1 ? '' : 's'} missing` : '');
     return el('button', {type: 'button', className: 'cell', tabIndex: -1, 'data-state': state, 'data-missing': String(segment.missingReplicas), 'data-leader': colour(segment.leader),
       'data-key': `${topic.name} ${segment.number}`, 'data-start': String(segment.firstOffset ?? 0), 'data-says': says, 'aria-label': says}, String(segment.leader));

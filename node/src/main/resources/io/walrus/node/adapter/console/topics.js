@@ -3,7 +3,7 @@ import {actionBar, appendAction} from './actions.js';
 import {EntryBrowser} from './entries.js';
 import {groupList, kafkaGroupList, partitionLink} from './groups.js';
 import {heading, PagedList, REFRESH_MILLIS} from './lists.js';
-import {badge, bytes, column, count, el, empty, facts, failure, fill, kept, link, numeric, problems, retention, tiles, total} from './look.js';
+import {badge, bytes, column, count, el, empty, facts, failure, fill, kept, link, numeric, plural, problems, retention, tiles, total} from './look.js';
 import {segmentList} from './map.js';
 import {nodeName} from './overview.js';
 import {api, params, Poller, topicAddress} from './router.js';
@@ -14,6 +14,11 @@ const missing = row => row.missingReplicas > 0 ? badge(count(row.missingReplicas
 const sizes = [numeric('Size', row => bytes(row.bytes)), numeric('Stored', row => bytes(row.storedBytes))];
 
 const compaction = topic => topic.awaitsOptIn ? `off until you run: walrus topic config ${topic.name} --compact` : topic.isCompacted ? 'on' : 'off';
+
+const UPLOADS = {no_store: 'off, because the cluster has no object store', compacted: 'off, because the topic is compacted'};
+
+const tierTiles = tiers => tiers ? [[bytes(tiers.localBytes), 'sealed, on the nodes'], [bytes(tiers.remoteBytes), 'in the object store'],
+  tiers.uploads === 'on' ? [bytes(tiers.pendingBytes), `to upload, in ${plural(tiers.pendingSegments, 'segment')}`] : ['off', 'uploads']] : [];
 
 export const topicList = () => new PagedList({path: 'topics', what: 'topic', none: empty('No topics yet. Create one:', 'walrus topic create events'), columns: [
   column('Topic', topic => link(topicAddress(topic.name), topic.name)),
@@ -53,6 +58,7 @@ function settings() {
   return {element, update() {}, stop() {}, onTopic: topic => fill(element, facts([
     ['Retention', `${retention(topic.retention)} (${topic.hasOwnRetention ? 'set for this topic' : 'the cluster\'s default'})`],
     ['Compression', topic.isCompressed ? 'on' : 'off'], ['Compaction', compaction(topic)],
+    ['Tiered storage', UPLOADS[topic.tiers?.uploads] ?? topic.tiers?.uploads ?? 'off'],
     ['Replicas', count(topic.replicas)], ['Partitions', count(topic.partitions)], ['Read rule', topic.reads], ['Topic id', topic.id],
     ...Object.entries(topic.settings)]))};
 }
@@ -84,7 +90,8 @@ export function topicPage(name) {
     fill(figures, tiles([[total(topic, 'entries'), topic.entries === 1 && topic.complete ? 'entry' : 'entries'],
       ...(topic.bytes > 0 ? [[bytes(topic.storedBytes), topic.storedBytes < topic.bytes ? `stored, of ${bytes(topic.bytes)}` : 'stored']] : []), [count(topic.partitions), topic.partitions === 1 ? 'partition' : 'partitions'],
       [count(topic.segmentCount), topic.segmentCount === 1 ? 'segment' : 'segments'], [count(topic.replicas), topic.replicas === 1 ? 'replica per segment' : 'replicas per segment'],
-      ...(topic.missingReplicas > 0 ? [[missing(topic), topic.missingReplicas === 1 ? 'missing replica' : 'missing replicas']] : []), [topic.isCompacted ? 'compacted' : retention(topic.retention), 'retention']]));
+      ...(topic.missingReplicas > 0 ? [[missing(topic), topic.missingReplicas === 1 ? 'missing replica' : 'missing replicas']] : []), [topic.isCompacted ? 'compacted' : retention(topic.retention), 'retention'],
+      ...tierTiles(topic.tiers)]));
     if (view) view.onTopic?.(topic); else showTab();
   }, error => {
     const isGone = error.status === 404;

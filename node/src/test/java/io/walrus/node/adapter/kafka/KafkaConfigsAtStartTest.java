@@ -25,7 +25,16 @@ final class KafkaConfigsAtStartTest {
         List<NewTopic> topics =
                 IntStream.range(0, 12)
                         .mapToObj(i -> new NewTopic("t" + i, 2, (short) 1))
-                        .map(topic -> topic.configs(Map.of("flush.ms", "5")))
+                        .map(
+                                topic ->
+                                        topic.configs(
+                                                Map.of(
+                                                        "flush.ms",
+                                                        "5",
+                                                        "remote.storage.enable",
+                                                        "true",
+                                                        "local.retention.ms",
+                                                        "1")))
                         .toList();
         try (NodeFixture node = start();
                 Admin admin =
@@ -46,7 +55,9 @@ final class KafkaConfigsAtStartTest {
         }
 
         assertThat(lines.list).hasSize(11);
-        assertThat(lines.list.get(0).getFormattedMessage()).contains("flush.ms=5");
+        assertThat(lines.list.get(0).getFormattedMessage())
+                .contains("flush.ms=5", "no object store")
+                .doesNotContain("local.retention");
         assertThat(lines.list.get(10).getFormattedMessage()).startsWith("2 more topics");
     }
 

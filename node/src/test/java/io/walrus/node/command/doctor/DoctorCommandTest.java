@@ -96,6 +96,25 @@ class DoctorCommandTest {
     }
 
     @Test
+    void probesTheObjectStoreAndLeavesNothingInIt() throws IOException {
+        Path store = Files.createDirectory(directory.resolve("store"));
+        Path file = Files.createFile(directory.resolve("file"));
+        for (Path location : new Path[] {store, file, store.resolve("unmounted")}) {
+            doctor(
+                    "--data-dir=" + directory,
+                    "--client-port=0",
+                    "--raft-port=0",
+                    "--object-store=" + location);
+        }
+
+        assertThat(text())
+                .containsPattern("(?m)^ok +objects +wrote")
+                .containsPattern("(?m)^hurts +objects +cannot write")
+                .containsPattern("(?m)^note +objects .*does not exist");
+        assertThat(store).isEmptyDirectory();
+    }
+
+    @Test
     void wrongNumbersAreUsageErrors() {
         assertThat(doctor("--client-port", "70000")).isEqualTo(2);
         assertThat(doctor("--millis", "0")).isEqualTo(2);

@@ -319,7 +319,8 @@ final class ConfigApis {
     private void warnAbout(ClusterMetadata view, MetadataCommand applied) {
         if (applied instanceof PartitionCommand.ChangeSettings change) {
             TopicMetadata topic = view.topic(change.topic()).orElseThrow();
-            configs.warnAbout(topic.name(), change.set(), TopicConfigs.replicasOf(view, topic));
+            configs.warnAbout(
+                    view, topic.name(), change.set(), TopicConfigs.replicasOf(view, topic));
         }
     }
 

@@ -144,7 +144,7 @@ final class TopicApis {
                             if (!isCreated) {
                                 throw exists(name);
                             }
-                            configs.warnAbout(name, settings, actualReplicas);
+                            configs.warnAbout(view, name, settings, actualReplicas);
                             KafkaTopics.topic(services.metadata().view(), name)
                                     .map(services.topics()::idOf)
                                     .ifPresent(result::setTopicId);

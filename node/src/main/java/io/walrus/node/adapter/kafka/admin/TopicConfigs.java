@@ -57,7 +57,7 @@ final class TopicConfigs {
 
     private static final String OWN_CODEC =
             "Walrus compresses sealed segments with zstd, at its own level";
-    private static final String NO_TIERS = "Walrus has no tiered storage";
+
     private static final String OWN_FILES = "Walrus manages its files itself";
     private static final String OWN_SYNCS = "the node's --fsync decides when records are synced";
     private static final String OWN_RATE =
@@ -83,6 +83,7 @@ final class TopicConfigs {
         addRetentionAndSegments(options);
         addCompressionAndCompaction();
         addRulesForProducers(options, recordBytesMax);
+        addTiering();
         addIgnored();
     }
 
@@ -210,6 +211,27 @@ final class TopicConfigs {
         return number.matches("\\d{1,18}") && Long.parseLong(number) > limit;
     }
 
+    private void addTiering() {
+        applied(
+                TopicSettings.REMOTE_STORAGE,
+                BOOLEAN,
+                false,
+                ANY,
+                "Whether sealed segments are uploaded, if the cluster has an object store and the topic is not compacted.");
+        applied(
+                TopicSettings.LOCAL_RETENTION_MILLIS,
+                LONG,
+                -2,
+                atLeast(-2),
+                "The age at which an uploaded segment leaves the nodes. A negative value sets no local limit.");
+        applied(
+                TopicSettings.LOCAL_RETENTION_BYTES,
+                LONG,
+                -2,
+                atLeast(-2),
+                "The local size of a partition above which uploaded segments leave the nodes. A negative value sets no local limit.");
+    }
+
     private void addIgnored() {
         ignored("compression.gzip.level", INT, -1, between(-1, 9), OWN_CODEC);
         ignored("compression.lz4.level", INT, 9, between(1, 17), OWN_CODEC);
@@ -220,12 +242,20 @@ final class TopicConfigs {
         ignored("follower.replication.throttled.replicas", LIST, "", ANY, OWN_RATE);
         ignored("index.interval.bytes", INT, 4_096, atLeast(0), OWN_FILES);
         ignored("leader.replication.throttled.replicas", LIST, "", ANY, OWN_RATE);
-        ignored("local.retention.bytes", LONG, -2, atLeast(-2), NO_TIERS);
-        ignored("local.retention.ms", LONG, -2, atLeast(-2), NO_TIERS);
+
         ignored("preallocate", BOOLEAN, false, ANY, OWN_FILES);
-        ignored("remote.log.copy.disable", BOOLEAN, false, ANY, NO_TIERS);
-        ignored("remote.log.delete.on.disable", BOOLEAN, false, ANY, NO_TIERS);
-        ignored("remote.storage.enable", BOOLEAN, false, ANY, NO_TIERS);
+        ignored(
+                "remote.log.copy.disable",
+                BOOLEAN,
+                false,
+                ANY,
+                "remote.storage.enable=false stops uploads, and keeps the history readable");
+        ignored(
+                "remote.log.delete.on.disable",
+                BOOLEAN,
+                false,
+                ANY,
+                "offloaded records stay until retention or a deletion removes them");
         ignored("segment.index.bytes", INT, 10 << 20, atLeast(4), OWN_FILES);
         ignored(
                 "unclean.leader.election.enable",
@@ -264,8 +294,8 @@ final class TopicConfigs {
      *
      * @param replicas the number of replicas of a segment
      */
-    void warnAbout(String topic, Map<String, String> set, int replicas) {
-        List<String> found = shortfallsOf(set, replicas);
+    void warnAbout(ClusterMetadata view, String topic, Map<String, String> set, int replicas) {
+        List<String> found = shortfallsOf(view, topic, set, replicas);
         if (!found.isEmpty()) {
             LOG.log(
                     System.Logger.Level.WARNING,
@@ -281,14 +311,22 @@ final class TopicConfigs {
                 KafkaTopics.all(view).stream()
                         .filter(
                                 topic ->
-                                        !shortfallsOf(topic.settings(), replicasOf(view, topic))
+                                        !shortfallsOf(
+                                                        view,
+                                                        topic.name(),
+                                                        topic.settings(),
+                                                        replicasOf(view, topic))
                                                 .isEmpty())
                         .toList();
         affected.stream()
                 .limit(LOGGED_TOPICS_MAX)
                 .forEach(
                         topic ->
-                                warnAbout(topic.name(), topic.settings(), replicasOf(view, topic)));
+                                warnAbout(
+                                        view,
+                                        topic.name(),
+                                        topic.settings(),
+                                        replicasOf(view, topic)));
         if (affected.size() > LOGGED_TOPICS_MAX) {
             LOG.log(
                     System.Logger.Level.WARNING,
@@ -301,7 +339,8 @@ final class TopicConfigs {
         return Math.min(view.replicasOf(topic), view.nodes().size());
     }
 
-    private List<String> shortfallsOf(Map<String, String> set, int replicas) {
+    private List<String> shortfallsOf(
+            ClusterMetadata view, String topic, Map<String, String> set, int replicas) {
         List<String> found = new ArrayList<>();
         shortfalls.forEach(
                 (name, shortfall) -> {
@@ -316,7 +355,29 @@ final class TopicConfigs {
                     "%s=%d (that many replicas must be live, but a batch is acknowledged once a majority has it)"
                             .formatted(TopicSettings.IN_SYNC_REPLICAS_MIN, inSync));
         }
+        whyNotTiered(view, topic, set)
+                .ifPresent(
+                        reason ->
+                                found.add(
+                                        "%s=true (%s)"
+                                                .formatted(TopicSettings.REMOTE_STORAGE, reason)));
         return found;
+    }
+
+    private static Optional<String> whyNotTiered(
+            ClusterMetadata view, String topic, Map<String, String> set) {
+        var all = new TreeMap<String, String>();
+        view.topic(topic).ifPresent(known -> all.putAll(known.settings()));
+        all.putAll(set);
+        if (!"true".equals(all.get(TopicSettings.REMOTE_STORAGE))) {
+            return Optional.empty();
+        }
+        if (TopicSettings.isCompacted(all)) {
+            return Optional.of("a compacted topic stays on the nodes");
+        }
+        return view.tiering().isPresent()
+                ? Optional.empty()
+                : Optional.of("the cluster has no object store yet; see --object-store");
     }
 
     /** Validates the configs of a topic, and returns them in the form in which they are stored. */
