@@ -9,6 +9,7 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
@@ -64,8 +65,15 @@ public final class Call<T> {
     /** Refuses the request, unless it is worth retrying and has time left. */
     public void refuse(Throwable failure) {
         RefusedException refusal = Refusals.from(failure);
-        if (request.isRetriedAfter(refusal.reply()) && hasTime()) {
+        if (request.isRetriedAfter(refusal.reply())
+                && hasTime()
+                && !refusal.is(Reason.STORE_UNAVAILABLE)) {
             RoutedRequest unreserved = request.answer().release(request);
+            Optional<CompletionStage<Void>> download = ColdReadException.downloadOf(failure);
+            if (download.isPresent()) {
+                Stages.onSuccess(download.get(), ended -> router.attempt(unreserved, route));
+                return;
+            }
             router.retryLater(
                     refusal.code().mayHaveHappened() ? unreserved.perhapsDone() : unreserved,
                     route);

@@ -37,6 +37,13 @@ public enum Reason {
 
     /** Another node is needed, and it did not answer or was unable to. */
     PEER_UNAVAILABLE(ErrorCode.NO_LEADER),
+    /** The entries are on their way from the object store. */
+    DOWNLOADING(ErrorCode.NO_LEADER),
+    /**
+     * The object store fails or is too slow. Only the client retries, so that its other requests do
+     * not wait.
+     */
+    STORE_UNAVAILABLE(ErrorCode.NO_LEADER),
 
     /** The node that has to answer runs a release that does not know the request. */
     PEER_TOO_OLD(ErrorCode.NO_COMMAND),

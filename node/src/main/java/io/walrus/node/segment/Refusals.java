@@ -6,6 +6,7 @@ import io.walrus.metadata.RefusalCode;
 import io.walrus.node.storage.engine.HoleException;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.protocol.ErrorCode;
@@ -42,6 +43,11 @@ public final class Refusals {
         if (cause instanceof SegmentStateException) {
             return Reason.CHANGED.refusal(message);
         }
+        if (cause instanceof ColdReadException) {
+            return ColdReadException.downloadOf(cause).isPresent()
+                    ? Reason.DOWNLOADING.refusal(message)
+                    : Reason.STORE_UNAVAILABLE.refusal(message);
+        }
         if (cause instanceof HoleException) {
             return new RefusedException(ErrorCode.UNSUPPORTED, String.valueOf(cause.getMessage()));
         }
@@ -70,8 +76,12 @@ public final class Refusals {
     static @Nullable Reason reasonOf(Reply.Err reply) {
         return switch (reply.code()) {
             case NO_COMMAND -> Reason.PEER_TOO_OLD;
-            case NO_LEADER ->
-                    reply.message().contains(COPYING) ? Reason.COPYING : Reason.PEER_UNAVAILABLE;
+            case NO_LEADER -> {
+                if (reply.message().contains(ColdReadException.UNAVAILABLE)) {
+                    yield Reason.STORE_UNAVAILABLE;
+                }
+                yield reply.message().contains(COPYING) ? Reason.COPYING : Reason.PEER_UNAVAILABLE;
+            }
             default -> null;
         };
     }

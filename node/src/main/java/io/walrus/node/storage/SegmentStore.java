@@ -4,6 +4,7 @@ import static io.walrus.node.storage.format.SegmentStreams.streamOf;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
@@ -27,6 +28,7 @@ import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.StoredLog;
 import io.walrus.node.storage.producer.ProducerMemory;
+import io.walrus.node.storage.read.RemoteReads;
 import io.walrus.node.storage.read.SegmentReads;
 import io.walrus.node.storage.read.WarmRanges;
 import io.walrus.node.storage.remote.RemoteStore;
@@ -37,6 +39,7 @@ import io.walrus.node.storage.write.SegmentWriters;
 import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
 import io.walrus.wal.FsyncPolicy;
@@ -100,6 +103,7 @@ public final class SegmentStore {
     private ReplicaStore replicas;
     private SegmentSizes sizes;
     private SegmentReads reads;
+    private volatile RemoteReads remoteReads;
     private SetAsideCopies setAside;
     private ScrubStore scrubs;
 
@@ -254,6 +258,9 @@ public final class SegmentStore {
             return;
         }
         writers.abandon(topic -> true).join();
+        if (remoteReads != null) {
+            remoteReads.close();
+        }
         packed.close();
         wal.close();
     }
@@ -278,6 +285,15 @@ public final class SegmentStore {
 
     public SegmentReads reads() {
         return reads;
+    }
+
+    /** Enables {@link #remoteReads}, whose downloads are charged to the budget. */
+    public void openRemoteReads(MetadataService metadata, MemoryBudget budget) {
+        remoteReads = new RemoteReads(metadata, remote, packed, this::offload, budget, scheduler);
+    }
+
+    public RemoteReads remoteReads() {
+        return remoteReads;
     }
 
     /** The segments that are compressed or compacted. */

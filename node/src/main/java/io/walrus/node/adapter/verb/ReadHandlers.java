@@ -24,6 +24,7 @@ import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.node.storage.read.CopyReads;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.read.RecordSink.Reach;
@@ -325,7 +326,7 @@ public final class ReadHandlers implements VerbTable.Feature {
                                 PeerQuestion.verbatim(find),
                                 call.isForwarded(),
                                 Reply.empty(),
-                                () -> findHere(segment, find)));
+                                copy -> findHere(copy, segment, find)));
     }
 
     private void findIfSealed(TopicMetadata topic, Command.Find find, Call<Reply> call) {
@@ -362,8 +363,9 @@ public final class ReadHandlers implements VerbTable.Feature {
                                 .formatted(find.segment(), topic.name()));
     }
 
-    private CompletionStage<Reply> findHere(StoredSegment segment, Command.Find find) {
-        return stored.find(segment, new ProducerSequence(find.producer(), find.sequence()))
+    private static CompletionStage<Reply> findHere(
+            CopyReads copy, StoredSegment segment, Command.Find find) {
+        return copy.find(segment, new ProducerSequence(find.producer(), find.sequence()))
                 .thenApply(offset -> found(find, offset));
     }
 

@@ -184,6 +184,7 @@ public final class DataPlaneWiring {
         this.waiters = new Waiters(scheduler);
         LongSupplier clockNanos = scheduler::nanoTime;
 
+        store.openRemoteReads(metadata, memory.budget(NodeMemory.Use.READ_AHEAD));
         var reads = new SegmentReader(self, metadata, store, peers);
         var participants = new Participants(metadata, this::transactions, scheduler);
         var appends =
@@ -296,7 +297,7 @@ public final class DataPlaneWiring {
                         self, metadata, sizes, readers, rollover, removal, deletions, survey,
                         scheduler);
 
-        this.dumps = new SegmentDumps(metadata, reads, store.reads());
+        this.dumps = new SegmentDumps(metadata, reads);
         this.cleaner =
                 new Cleaner(
                         new CleanerNode(
@@ -360,7 +361,7 @@ public final class DataPlaneWiring {
         var offsets = new RoutedOffsets(metadata, reads, counter);
         this.operations =
                 new RoutedDataPlane.Operations(
-                        new RoutedReads(metadata, store.reads(), reads, transactions, dataPlane),
+                        new RoutedReads(metadata, reads, transactions, dataPlane),
                         offsets,
                         longPolls,
                         cursors,

@@ -13,6 +13,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.producer.ProducerHistoryFormat;
+import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
@@ -26,9 +27,9 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 
 /**
- * Gets the producers and the unfinished transactions of a sealed segment from one of its replicas.
- * Both requests try the replicas in the same order, so one read of the summary answers both. Any
- * thread may call; nothing blocks.
+ * Gets the producers and the unfinished transactions of a sealed segment from one of its replicas,
+ * or else from the object store. Both requests try the replicas in the same order, so one read of
+ * the summary answers both. Any thread may call; nothing blocks.
  */
 final class SummaryLinks {
 
@@ -36,6 +37,7 @@ final class SummaryLinks {
             Command.OnTopic request,
             Function<Reply, T> decoder,
             LongFunction<CompletionStage<T>> here,
+            Function<SegmentSummary, T> inSummary,
             T ifEmpty) {}
 
     private final int self;
@@ -62,6 +64,7 @@ final class SummaryLinks {
                                         .producers()
                                         .of(segment, count)
                                         .thenApply(ProducerHistoryFormat::decode),
+                        summary -> ProducerHistoryFormat.decode(summary.producers().getBytes()),
                         ProducerHistory.NONE));
     }
 
@@ -78,6 +81,7 @@ final class SummaryLinks {
                                         .producers()
                                         .transactionsOf(segment, count)
                                         .thenApply(found -> found.unfinished(segment.number())),
+                        summary -> summary.transactions().unfinished(segment.number()),
                         List.of()));
     }
 
@@ -101,6 +105,11 @@ final class SummaryLinks {
             } else if (!isForwarded) {
                 found = found.exceptionallyCompose(failure -> askPeer(holder, segment, question));
             }
+        }
+        if (known.isUploaded() && !isForwarded) {
+            return found.exceptionallyCompose(
+                    failure ->
+                            store.remoteReads().summary(segment).thenApply(question.inSummary()));
         }
         return found;
     }

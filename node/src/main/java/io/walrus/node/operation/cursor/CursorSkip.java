@@ -18,6 +18,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.protocol.ErrorCode;
@@ -124,7 +125,8 @@ public final class CursorSkip {
     private CompletionStage<Boolean> hasOnlyHoles(
             TopicMetadata topic, SegmentMetadata known, long from) {
         StoredSegment segment = StoredSegment.of(topic, known.number());
-        return reads.read(segment, from, false, new FirstAppendTime(RecordSink.Isolation.COMMITTED))
+        var first = new FirstAppendTime(RecordSink.Isolation.COMMITTED);
+        return ColdReadException.retrying(() -> reads.read(segment, from, false, first))
                 .thenApply(rest -> rest.count() == 0 && rest.stop() == Stop.END_OF_SEGMENT)
                 .exceptionally(unreadable -> false);
     }

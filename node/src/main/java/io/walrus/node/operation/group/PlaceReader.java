@@ -2,6 +2,7 @@ package io.walrus.node.operation.group;
 
 import io.walrus.node.operation.read.ReadBatch;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.ErrorCode;
 import java.util.ArrayList;
@@ -10,6 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * One pass over entries whose places may be scattered.
@@ -56,6 +58,9 @@ final class PlaceReader {
     private int largestBytes;
     private boolean hasSeenDamage;
 
+    /** Set at a download, for which the entries that were found must not wait. */
+    private boolean isCutShort;
+
     private PlaceReader(EntrySource source, long[] places, int bytesMax) {
         this.source = source;
         this.places = places;
@@ -82,7 +87,7 @@ final class PlaceReader {
     }
 
     private CompletionStage<?> readNext() {
-        if (next == places.length || bytesLeft < largestBytes) {
+        if (isCutShort || next == places.length || bytesLeft < largestBytes) {
             found.entries().sort(Comparator.comparingLong(PlacedEntry::place));
             done.complete(found);
             return CompletableFuture.completedStage(null);
@@ -91,12 +96,20 @@ final class PlaceReader {
         int count = span();
         // Another node applies only the byte limit, so that must also reflect the count.
         long bytes = count == 1 ? 1 : (long) count * Math.max(ENTRY_BYTES_GUESS, largestBytes);
-        return source.read(
-                        PackedPlace.position(places[next]), count, (int) Math.min(bytes, bytesLeft))
+        Supplier<CompletionStage<ReadBatch>> read =
+                () ->
+                        source.read(
+                                PackedPlace.position(places[next]),
+                                count,
+                                (int) Math.min(bytes, bytesLeft));
+        return (found.size() == 0 ? ColdReadException.retrying(read) : read.get())
                 .handle(
                         (result, failure) -> {
                             if (failure == null) {
                                 collect(result);
+                            } else if (!found.entries().isEmpty()
+                                    && ColdReadException.downloadOf(failure).isPresent()) {
+                                isCutShort = true;
                             } else {
                                 fail(Refusals.of(failure).code(), count > 1);
                             }

@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.read.ReadBatch;
+import io.walrus.node.operation.read.TopicReads;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
@@ -93,6 +94,12 @@ final class ReadAhead {
             return CompletableFuture.completedStage(null);
         }
         CursorPosition from = PackedPlace.position(store.with(GroupState::next));
+        if (topic.partFrom(TopicReads.skipSealedEnds(topic, from).segment())
+                .filter(part -> part.segment().isOffloaded())
+                .isPresent()) {
+            // Otherwise every report about a stopped group would cost a download.
+            return CompletableFuture.completedStage(null);
+        }
         return source.read(from, 1, 1)
                 .thenAccept(
                         batch -> {

@@ -4,8 +4,9 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.read.ColdReadException;
+import io.walrus.node.storage.read.CopyReads;
 import io.walrus.node.storage.read.RecordSink;
-import io.walrus.node.storage.read.SegmentReads;
 import io.walrus.protocol.DumpedHoles;
 import io.walrus.protocol.ErrorCode;
 import java.nio.ByteBuffer;
@@ -14,13 +15,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * Reads a range of this node's copy of a segment as a backup stores it: each entry with its append
- * time and header, and each run of holes as one {@linkplain DumpedHoles marker}. Only a compacted
- * segment may have holes. One read runs at a time.
+ * Reads a range of one copy of a segment as a backup stores it: each entry with its append time and
+ * header, and each run of holes as one {@linkplain DumpedHoles marker}. Only a compacted segment
+ * may have holes. One read runs at a time.
  */
 final class DumpedRange implements RecordSink {
 
-    private final SegmentReads reads;
+    private final CopyReads reads;
     private final StoredSegment segment;
     private final long end;
     private final int bytesMax;
@@ -34,7 +35,7 @@ final class DumpedRange implements RecordSink {
      * @param bytesMax the limit of each {@link #readSome}
      */
     DumpedRange(
-            SegmentReads reads,
+            CopyReads reads,
             StoredSegment segment,
             long from,
             long end,
@@ -57,7 +58,8 @@ final class DumpedRange implements RecordSink {
     CompletionStage<Void> readAll(long entriesMax) {
         return next == end || entries > entriesMax
                 ? CompletableFuture.completedStage(null)
-                : readSome().thenCompose(some -> readAll(entriesMax));
+                : ColdReadException.retrying(this::readSome)
+                        .thenCompose(some -> readAll(entriesMax));
     }
 
     /** Passes on at least one entry, or the hole that ends the range. */

@@ -5,6 +5,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.engine.BatchVisitor.Choice;
+import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.task.ConcurrencyLimit;
@@ -124,7 +125,7 @@ public final class EntryCounter {
 
         void enqueue() {
             var unused =
-                    steps.run(this::step)
+                    ColdReadException.retrying(() -> steps.run(this::step))
                             .whenComplete(
                                     (done, failure) -> {
                                         if (failure != null) {
@@ -156,6 +157,14 @@ public final class EntryCounter {
             }
             stepBytes = 0;
             CursorPosition place = TopicOffsets.placeOf(topic, progress.next()).orElseThrow();
+            if (readEntriesMax == 1
+                    && topic.partFrom(place.segment())
+                            .filter(part -> part.segment().isOffloaded())
+                            .isPresent()) {
+                // A download would hardly improve the bound of a far backlog.
+                finish(false);
+                return CompletableFuture.completedStage(null);
+            }
             return reads.read(topic, place, this).thenAccept(this::afterRead);
         }
 
@@ -177,8 +186,11 @@ public final class EntryCounter {
                 boolean isWhole = end - next == segment.count().orElse(-1);
                 if (segment.isGivenUp()) {
                     advance(end, 0);
+                } else if (segment.remote().isPresent() && isWhole) {
+                    advance(end, segment.remote().get().records());
                 } else if (segment.compacted().isPresent() && isWhole) {
                     advance(end, segment.records());
+
                 } else if (!segment.isCleaned() && topic.transactions().isEmpty()) {
                     advance(end, end - next);
                 } else {

@@ -1,6 +1,7 @@
 package io.walrus.node.operation.read;
 
 import io.walrus.metadata.Loss;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicKind;
@@ -32,6 +33,18 @@ public final class ReadErrors {
     public static Reply.Err lost(SegmentId segment, SegmentMetadata known) {
         if (known.isGivenUp()) {
             return givenUp(segment, known.loss());
+        }
+        if (known.isOffloaded()) {
+            RemoteCopy copy = known.remote().orElseThrow();
+            return new Reply.Err(
+                    ErrorCode.GONE,
+                    "segment %d of %s is kept only in the object store, where %s%s is missing or damaged. Bring that object back, or give it up with %s"
+                            .formatted(
+                                    segment.number(),
+                                    segment.topic(),
+                                    copy.key(),
+                                    copy.isManifest() ? " or an object that it lists" : "",
+                                    acceptLoss(segment.topic())));
         }
         String where =
                 known.isReplicated()

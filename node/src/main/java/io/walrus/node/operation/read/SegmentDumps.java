@@ -12,10 +12,11 @@ import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.read.ColdReadException;
+import io.walrus.node.storage.read.CopyReads;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.read.RecordSink;
-import io.walrus.node.storage.read.SegmentReads;
 import io.walrus.node.task.SharedRounds;
 import io.walrus.protocol.DumpedHoles;
 import io.walrus.protocol.EntriesDigest;
@@ -27,7 +28,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -44,13 +44,13 @@ public final class SegmentDumps {
 
     private final MetadataService metadata;
     private final SegmentReader reads;
-    private final SegmentReads local;
+
     private final SharedRounds<Boolean> catchUps;
 
-    public SegmentDumps(MetadataService metadata, SegmentReader reads, SegmentReads local) {
+    public SegmentDumps(MetadataService metadata, SegmentReader reads) {
         this.metadata = metadata;
         this.reads = reads;
-        this.local = local;
+
         this.catchUps = new SharedRounds<>(metadata::catchUp);
     }
 
@@ -100,7 +100,7 @@ public final class SegmentDumps {
 
     /** Offers some entries of a sealed segment to a sink. */
     public CompletionStage<ReadResult> read(StoredSegment segment, long offset, RecordSink sink) {
-        return dump(segment, offset, sink.bytesWanted(), false)
+        return ColdReadException.retrying(() -> dump(segment, offset, sink.bytesWanted(), false))
                 .thenApply(
                         found ->
                                 offer(
@@ -134,7 +134,7 @@ public final class SegmentDumps {
     /** Searches a sealed segment without holes for a numbered entry, from an offset on. */
     public CompletionStage<OptionalLong> search(
             StoredSegment segment, long from, ProducerSequence mark, boolean isForwarded) {
-        return dump(segment, from, READ_BYTES, isForwarded)
+        return ColdReadException.retrying(() -> dump(segment, from, READ_BYTES, isForwarded))
                 .thenCompose(
                         found ->
                                 found.map(some -> searchIn(some, segment, mark, isForwarded))
@@ -195,16 +195,16 @@ public final class SegmentDumps {
                 PeerQuestion.dump(segment, offset, bytesMax),
                 isForwarded,
                 Optional.empty(),
-                end -> dumpHere(segment, offset, bytesMax, end));
+                (copy, end) -> dumpHere(copy, segment, offset, bytesMax, end));
     }
 
     private CompletionStage<Optional<Dumped>> dumpHere(
-            StoredSegment segment, long offset, int bytesMax, long end) {
+            CopyReads copy, StoredSegment segment, long offset, int bytesMax, long end) {
         if (offset >= end) {
             return CompletableFuture.completedStage(Optional.empty());
         }
         var entries = new ArrayList<Buffer>();
-        var range = new DumpedRange(local, segment, offset, end, bytesMax, entries::add);
+        var range = new DumpedRange(copy, segment, offset, end, bytesMax, entries::add);
         return range.readSome().thenApply(read -> Optional.of(new Dumped(entries, range.next())));
     }
 
@@ -215,13 +215,14 @@ public final class SegmentDumps {
                 PeerQuestion.digest(segment, offset, count),
                 isForwarded,
                 new EntriesDigest().finish(),
-                end -> digestHere(segment, offset, Math.min(end, offset + count)));
+                (copy, end) -> digestHere(copy, segment, offset, Math.min(end, offset + count)));
     }
 
-    private CompletionStage<String> digestHere(StoredSegment segment, long offset, long end) {
+    private CompletionStage<String> digestHere(
+            CopyReads copy, StoredSegment segment, long offset, long end) {
         var digest = new EntriesDigest();
         long from = Math.min(offset, end);
-        return new DumpedRange(local, segment, from, end, READ_BYTES, digest::add)
+        return new DumpedRange(copy, segment, from, end, READ_BYTES, digest::add)
                 .readAll(DIGEST_ENTRIES_MAX)
                 .thenApply(read -> digest.finish());
     }
@@ -230,14 +231,14 @@ public final class SegmentDumps {
      * Has a replica of exactly that generation answer. The client may have seen the generation on
      * another node, so this one catches up before it calls it replaced.
      *
-     * @param here answers from this node's copy, given the end of the segment
+     * @param here answers from a copy, given the end of the segment
      */
     private <T> CompletionStage<T> ask(
             StoredSegment segment,
             PeerQuestion<T> question,
             boolean isForwarded,
             T ifEmpty,
-            Function<Long, CompletionStage<T>> here) {
+            BiFunction<CopyReads, Long, CompletionStage<T>> here) {
         CompletionStage<Boolean> current =
                 find(segment).isPresent()
                         ? CompletableFuture.completedStage(true)
@@ -248,7 +249,12 @@ public final class SegmentDumps {
                         throw Refusals.noQuorum();
                     }
                     long end = require(segment).count().orElse(Long.MAX_VALUE);
-                    return reads.ask(segment, question, isForwarded, ifEmpty, () -> here.apply(end))
+                    return reads.ask(
+                                    segment,
+                                    question,
+                                    isForwarded,
+                                    ifEmpty,
+                                    copy -> here.apply(copy, end))
                             .thenApply(
                                     reply -> {
                                         // A copy that was deleted meanwhile may look like a hole.

@@ -8,6 +8,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
@@ -19,6 +20,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.read.CopyReads;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.read.RecordSink;
@@ -31,6 +33,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -38,10 +41,10 @@ import java.util.function.Supplier;
  * Chooses the replica that answers a read or any other question about a segment.
  *
  * <p>An open segment is read only at its leader, which knows what was acknowledged. A sealed one is
- * read on this node if possible, and otherwise at the first replica that answers. A request that
- * another node has forwarded is answered here or refused. Segments and offsets are the stored ones,
- * and only the generation in the view is read; {@link TopicReads} translates places. Any thread may
- * call; nothing blocks.
+ * read on this node if possible, and otherwise at the first replica that answers. The object store
+ * is the last choice; see {@link RemoteReads}. A request that another node has forwarded is
+ * answered here or refused. Segments and offsets are the stored ones, and only the generation in
+ * the view is read; {@link TopicReads} translates places. Any thread may call; nothing blocks.
  */
 public final class SegmentReader {
 
@@ -118,13 +121,14 @@ public final class SegmentReader {
         if (known.isSealedEmpty()) {
             return nothing(segment.number(), offset, Stop.END_OF_SEGMENT);
         }
-        return atFirstReplica(
+        return atFirstCopy(
                 view,
                 segment,
                 known,
                 isForwarded,
                 () -> readHere(segment, known, offset, sink),
-                (node, isLast) -> peerReads.read(node, segment, known, offset, sink));
+                (node, isLast) -> peerReads.read(node, segment, known, offset, sink),
+                () -> store.remoteReads().read(segment, offset, sink));
     }
 
     private static int numberAfter(ClusterMetadata view, StoredSegment segment) {
@@ -250,14 +254,14 @@ public final class SegmentReader {
      *
      * @param ifEmpty the answer for a segment that was sealed without entries; its leader may have
      *     left the cluster and is not asked
-     * @param here answers from this node's copy
+     * @param here answers from this node's copy, or from the object store
      */
     public <T> CompletionStage<T> ask(
             StoredSegment segment,
             PeerQuestion<T> question,
             boolean isForwarded,
             T ifEmpty,
-            Supplier<CompletionStage<T>> here) {
+            Function<CopyReads, CompletionStage<T>> here) {
         ClusterMetadata view = metadata.view();
         Optional<SegmentMetadata> known = segment.knownIn(view);
         if (known.isEmpty()) {
@@ -266,13 +270,19 @@ public final class SegmentReader {
         if (known.get().isSealedEmpty() && !known.get().isGivenUp()) {
             return CompletableFuture.completedFuture(ifEmpty);
         }
-        return atFirstReplica(
+        return atFirstCopy(
                 view,
                 segment,
                 known.get(),
                 isForwarded,
-                () -> answerHere(segment, known.get(), here, question.isEnd()),
-                (node, isLast) -> question.ask(peers, node, segment, isLast));
+                () ->
+                        answerHere(
+                                segment,
+                                known.get(),
+                                () -> here.apply(store.reads()),
+                                question.isEnd()),
+                (node, isLast) -> question.ask(peers, node, segment, isLast),
+                () -> here.apply(store.remoteReads()));
     }
 
     /**
@@ -292,7 +302,7 @@ public final class SegmentReader {
         // A node with a newer view may have merged later segments into this one.
         long end = known.get().count().orElse(Long.MAX_VALUE);
         PeerQuestion<Long> question = PeerQuestion.offsetAt(id, epochMillis);
-        return atFirstReplica(
+        return atFirstCopy(
                 view,
                 segment,
                 known.get(),
@@ -300,7 +310,8 @@ public final class SegmentReader {
                 () -> offsetHere(segment, known.get(), epochMillis),
                 (node, isLast) ->
                         question.ask(peers, node, segment, false)
-                                .thenApply(offset -> Math.min(end, offset)));
+                                .thenApply(offset -> Math.min(end, offset)),
+                () -> store.remoteReads().offsetAtTime(segment, epochMillis));
     }
 
     private CompletionStage<Long> offsetHere(
@@ -338,16 +349,45 @@ public final class SegmentReader {
 
     /**
      * When a segment's first committed entry at or after an offset was appended, in milliseconds
-     * since 1970. Fails if there is no such entry.
+     * since 1970. Fails if there is no such entry. For an offloaded segment, it is an estimate.
      */
     public CompletionStage<Long> timeOf(SegmentId id, long offset) {
         Optional<StoredSegment> segment = StoredSegment.find(metadata.view(), id);
         if (segment.isEmpty()) {
             return CompletableFuture.failedFuture(ReadErrors.notNow(id));
         }
+        Optional<SegmentMetadata> offloaded =
+                segment.get().knownIn(metadata.view()).filter(SegmentReader::isOnlyInStore);
+        if (offloaded.isPresent()) {
+            return estimatedTimeOf(segment.get(), offloaded.get(), offset);
+        }
         var first = new FirstAppendTime(RecordSink.Isolation.COMMITTED);
         return read(segment.get(), offset, false, first)
                 .thenApply(result -> first.millis().orElseThrow(() -> ReadErrors.notNow(id)));
+    }
+
+    private CompletionStage<Long> estimatedTimeOf(
+            StoredSegment segment, SegmentMetadata known, long offset) {
+        SegmentSize size = known.size().orElseThrow();
+        if (afterKnownHoles(segment, known, offset) >= size.entries()) {
+            return CompletableFuture.failedStage(ReadErrors.notNow(segment.id()));
+        }
+        double share = (double) offset / Math.max(1, size.entries() - 1);
+        return CompletableFuture.completedStage(
+                size.oldestMillis() + (long) (share * (size.newestMillis() - size.oldestMillis())));
+    }
+
+    static boolean isOnlyInStore(SegmentMetadata segment) {
+        return segment.isOffloaded() && segment.isUploaded();
+    }
+
+    /**
+     * Holes in an offloaded segment are worth a download only if nothing else may be left of it.
+     */
+    long afterKnownHoles(StoredSegment segment, SegmentMetadata known, long offset) {
+        return offset < known.remote().orElseThrow().records()
+                ? offset
+                : store.remoteReads().afterKnownHoles(segment, offset);
     }
 
     /**
@@ -367,18 +407,24 @@ public final class SegmentReader {
         CompletionStage<T> at(NodeMetadata node, boolean isLast);
     }
 
-    private <T> CompletionStage<T> atFirstReplica(
+    private <T> CompletionStage<T> atFirstCopy(
             ClusterMetadata view,
             StoredSegment segment,
             SegmentMetadata known,
             boolean isForwarded,
             Supplier<CompletionStage<T>> here,
-            AtPeer<T> there) {
+            AtPeer<T> there,
+            Supplier<CompletionStage<T>> inStore) {
         if (known.isLost(view)) {
             return CompletableFuture.failedFuture(
                     new RefusedException(ReadErrors.lost(segment.id(), known)));
         }
         List<Integer> replicas = replicasOf(view, known);
+        if (replicas.isEmpty() && known.isUploaded()) {
+            return isForwarded
+                    ? retryLater(Reason.STALE_VIEW, segment + " is only in the object store")
+                    : inStore.get();
+        }
         if (replicas.isEmpty()) {
             return retryLater(
                     Reason.RECOVERING,
@@ -389,8 +435,33 @@ public final class SegmentReader {
                     Reason.STALE_VIEW,
                     "this request must be answered by one of the nodes " + replicas);
         }
-        return tryInTurn(
-                view, segment, isForwarded ? replicas.subList(0, 1) : replicas, here, there);
+        CompletionStage<T> answer =
+                tryInTurn(
+                        view,
+                        segment,
+                        isForwarded ? replicas.subList(0, 1) : replicas,
+                        here,
+                        there);
+        return isForwarded || view.tiering().isEmpty()
+                ? answer
+                : answer.exceptionallyCompose(failure -> afterReplicas(segment, failure, inStore));
+    }
+
+    /** Uses the latest view, because the replicas may have been dropped during the request. */
+    private <T> CompletionStage<T> afterReplicas(
+            StoredSegment segment, Throwable failure, Supplier<CompletionStage<T>> inStore) {
+        if (failure.getCause() instanceof Error
+                || segment.knownIn(metadata.view()).filter(SegmentMetadata::isUploaded).isEmpty()) {
+            return CompletableFuture.failedStage(failure);
+        }
+        // During an outage of the store, the request still waits for a replica.
+        return inStore.get()
+                .exceptionallyCompose(
+                        cold ->
+                                CompletableFuture.failedStage(
+                                        Refusals.from(cold).is(Reason.STORE_UNAVAILABLE)
+                                                ? ReadErrors.notNow(segment.id())
+                                                : cold));
     }
 
     /**

@@ -12,7 +12,6 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.read.RecordSink;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -25,20 +24,6 @@ import java.util.concurrent.CompletionStage;
  * nothing blocks.
  */
 public final class TopicReads {
-
-    /** Takes nothing, so that a read stops at its first entry. */
-    private static final RecordSink NOTHING =
-            new RecordSink() {
-                @Override
-                public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
-                    return false;
-                }
-
-                @Override
-                public int bytesWanted() {
-                    return 1;
-                }
-            };
 
     private final SegmentReader segments;
 
@@ -68,7 +53,7 @@ public final class TopicReads {
         if (!mayHaveHoles(topic)) {
             return CompletableFuture.completedStage(place);
         }
-        return read(topic, place, NOTHING)
+        return readHoles(topic, place)
                 .handle(
                         (result, failure) -> {
                             boolean hasOnlyHoles =
@@ -78,6 +63,24 @@ public final class TopicReads {
                                                     == topic.missedFrom(place);
                             return hasOnlyHoles ? result.next() : place;
                         });
+    }
+
+    private CompletionStage<ReadResult> readHoles(TopicMetadata topic, CursorPosition place) {
+        CursorPosition from = startOfRead(topic, place);
+        SegmentPart part;
+        while ((part = topic.partFrom(from.segment()).orElse(null)) != null
+                && SegmentReader.isOnlyInStore(part.segment())) {
+            SegmentMetadata row = part.segment();
+            long offset =
+                    segments.afterKnownHoles(
+                            StoredSegment.of(topic, row.number()), row, part.storedOffsetOf(from));
+            CursorPosition next = startOfRead(topic, row.placeOf(offset));
+            if (offset < row.count().orElseThrow() || next.equals(from)) {
+                return CompletableFuture.completedStage(new ReadResult(next, Stop.LIMIT, 0));
+            }
+            from = next;
+        }
+        return read(topic, from, RecordSink.NOTHING);
     }
 
     /** Like {@link #read}, but returns copies of the entries. */

@@ -18,8 +18,9 @@ import io.walrus.node.routing.Call;
 import io.walrus.node.routing.PeerCalls;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.read.ColdReadException;
+import io.walrus.node.storage.read.CopyReads;
 import io.walrus.node.storage.read.ReadResult.Stop;
-import io.walrus.node.storage.read.SegmentReads;
 import io.walrus.protocol.Command;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -32,7 +33,7 @@ import java.util.function.Function;
 public final class RoutedReads {
 
     private final MetadataService metadata;
-    private final SegmentReads local;
+
     private final SegmentReader segments;
     private final Transactions transactions;
     private final DataPlane plane;
@@ -40,12 +41,11 @@ public final class RoutedReads {
 
     public RoutedReads(
             MetadataService metadata,
-            SegmentReads local,
             SegmentReader segments,
             Transactions transactions,
             DataPlane plane) {
         this.metadata = metadata;
-        this.local = local;
+
         this.segments = segments;
         this.transactions = transactions;
         this.plane = plane;
@@ -162,8 +162,9 @@ public final class RoutedReads {
     }
 
     /**
-     * Looks up a timestamp in the index of any replica. It never fails or waits, because a search
-     * without an index reads the segment, which reports whatever is wrong with it.
+     * Looks up a timestamp in the index of any replica. Only the object store can make it fail or
+     * wait, because a search without an index reads the segment, which reports whatever is wrong
+     * with it.
      */
     public void timestampIn(
             TopicMetadata topic,
@@ -182,14 +183,20 @@ public final class RoutedReads {
                                 PeerCalls.timestampIn(segment, offset, epochMillis).toReplicas(),
                                 call.isForwarded(),
                                 Optional.empty(),
-                                () -> timestampHere(segment, offset, epochMillis))
-                        .exceptionally(failure -> Optional.empty()));
+                                copy -> timestampHere(copy, segment, offset, epochMillis))
+                        .exceptionallyCompose(RoutedReads::withoutIndex));
     }
 
-    private CompletionStage<Optional<IndexedTimestamp>> timestampHere(
-            StoredSegment segment, long offset, long epochMillis) {
-        return local.offsetAtTimestamp(segment, offset, epochMillis)
-                .thenCombine(local.maxTimestamp(segment, offset), RoutedReads::indexed);
+    private static CompletionStage<Optional<IndexedTimestamp>> withoutIndex(Throwable failure) {
+        return ColdReadException.isCauseOf(failure)
+                ? CompletableFuture.failedStage(failure)
+                : CompletableFuture.completedStage(Optional.empty());
+    }
+
+    private static CompletionStage<Optional<IndexedTimestamp>> timestampHere(
+            CopyReads copy, StoredSegment segment, long offset, long epochMillis) {
+        return copy.offsetAtTimestamp(segment, offset, epochMillis)
+                .thenCombine(copy.maxTimestamp(segment, offset), RoutedReads::indexed);
     }
 
     private static Optional<IndexedTimestamp> indexed(OptionalLong offset, OptionalLong latest) {

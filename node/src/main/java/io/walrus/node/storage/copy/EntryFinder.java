@@ -17,6 +17,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Finds numbered entries in sealed segments, for a producer that lost a reply before a rollover.
@@ -54,7 +55,10 @@ public final class EntryFinder {
                             "expected a sealed segment, but " + segment + " is open"));
         }
         long count = Math.min(sealedCount.getAsLong(), replicas.count(segment));
-        return decoded(segment, count).thenCompose(all -> findIn(all.history(), segment, mark));
+        Supplier<CompletionStage<OptionalLong>> scan =
+                () -> replicas.producers().afterOtherScans(() -> search(segment, mark));
+        return decoded(segment, count)
+                .thenCompose(all -> findIn(all.history(), segment, mark, scan));
     }
 
     private CompletionStage<Decoded> decoded(StoredSegment segment, long count) {
@@ -72,15 +76,19 @@ public final class EntryFinder {
                 ProducerHistoryFormat.decode(bytes), (long) DECODED_FACTOR * bytes.length);
     }
 
-    private CompletionStage<OptionalLong> findIn(
-            ProducerHistory history, StoredSegment segment, ProducerSequence mark) {
+    /** Answers from a segment's producers, or with a scan if they may have forgotten the entry. */
+    public static CompletionStage<OptionalLong> findIn(
+            ProducerHistory history,
+            StoredSegment segment,
+            ProducerSequence mark,
+            Supplier<CompletionStage<OptionalLong>> scan) {
         OptionalLong offset =
                 history.placeOf(mark)
                         .map(place -> OptionalLong.of(place.offset()))
                         .orElse(OptionalLong.empty());
         return offset.isPresent() || history.wouldRemember(mark, segment.number())
                 ? CompletableFuture.completedStage(offset)
-                : replicas.producers().afterOtherScans(() -> search(segment, mark));
+                : scan.get();
     }
 
     private OptionalLong search(StoredSegment segment, ProducerSequence mark) {

@@ -72,6 +72,10 @@ final class PackedIndex implements DescriptionCache.Item {
                 : source.read(number, 0, 0);
     }
 
+    long positionOf(int number) {
+        return positions[number];
+    }
+
     private int lengthOf(int number) {
         return (int) (positions[number + 1] - positions[number]);
     }

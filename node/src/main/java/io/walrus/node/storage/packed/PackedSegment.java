@@ -90,7 +90,7 @@ public final class PackedSegment {
      * As {@code SegmentLog.visit}. A {@link BatchVisitor} is offered each block of format 2 before
      * it is decompressed. Only the block in which the visitor stops is cached.
      */
-    long visit(long offset, EntryVisitor visitor) {
+    public long visit(long offset, EntryVisitor visitor) {
         return offset >= count ? offset : new Visit(offset, visitor).run();
     }
 
@@ -258,7 +258,7 @@ public final class PackedSegment {
         return index.endOf(number, count);
     }
 
-    TimestampIndex timestamps() {
+    public TimestampIndex timestamps() {
         return new TimestampIndex(index(), count, this::visit);
     }
 

@@ -16,6 +16,20 @@ import java.util.Set;
  */
 public interface RecordSink {
 
+    /** Takes nothing, so that a read stops at its first entry. */
+    RecordSink NOTHING =
+            new RecordSink() {
+                @Override
+                public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
+                    return false;
+                }
+
+                @Override
+                public int bytesWanted() {
+                    return 1;
+                }
+            };
+
     /** How far a sink follows a compacted segment from its first entry. */
     enum Reach {
         SEGMENT,
@@ -34,7 +48,7 @@ public interface RecordSink {
         COMMITTED,
         /** All records, but no markers. */
         UNCOMMITTED,
-        /** Everything that is stored. Only this node's own copy can be read in this way. */
+        /** Everything that is stored. Another node's copy cannot be read in this way. */
         STORED
     }
 

@@ -2,16 +2,11 @@ package io.walrus.node.storage.read;
 
 import static io.walrus.node.storage.format.SegmentStreams.streamOf;
 
-import io.walrus.internal.WholeBatch;
-import io.walrus.internal.WholeBatch.Form;
-import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.node.storage.copy.EntryFinder;
 import io.walrus.node.storage.copy.ReplicaStore;
-import io.walrus.node.storage.engine.BatchVisitor;
 import io.walrus.node.storage.engine.SegmentLog;
 import io.walrus.node.storage.engine.SegmentStateException;
-import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackedSegment;
@@ -19,18 +14,14 @@ import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.StoredLog;
 import io.walrus.node.storage.packed.TimestampIndex;
 import io.walrus.node.storage.producer.SegmentTransactions;
-import io.walrus.node.storage.read.ReadResult.Stop;
-import io.walrus.node.storage.read.TransactionFilter.Action;
 import io.walrus.node.storage.write.SegmentWriter;
 import io.walrus.node.storage.write.SegmentWriters;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
-import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -45,17 +36,13 @@ import org.jspecify.annotations.Nullable;
  * Reads this node's copies of segments. It decides how far a segment may be read, and on which
  * thread. Any thread may call; nothing blocks.
  */
-public final class SegmentReads {
+public final class SegmentReads implements CopyReads {
 
     /** A read that has to skip more entries than this leaves the calling thread. */
     private static final int SKIPPED_AT_ONCE_MAX = 64;
 
     /** So does a read that has to decompress more bytes than this. */
     private static final int EXPANDED_AT_ONCE_BYTES_MAX = 64 << 10;
-
-    /** The entries of such a batch are all in the same transaction, or all in none. */
-    private static final Set<Form> FORMS_OF_ONE_APPEND =
-            Set.of(Form.ENTRIES, Form.RECORDS, Form.KAFKA);
 
     private final Wal wal;
     private final SegmentLog log;
@@ -112,13 +99,7 @@ public final class SegmentReads {
         checkpoints = source;
     }
 
-    /**
-     * Offers the readable entries from an offset on to a sink.
-     *
-     * @return stops at {@link Stop#LIMIT} or {@link Stop#END_OF_SEGMENT}, or with {@link
-     *     Stop#END_OF_TOPIC} before an open transaction. It fails only if the sink has taken
-     *     nothing, so a damaged entry is reported by the read that starts at it
-     */
+    @Override
     public CompletionStage<ReadResult> read(StoredSegment segment, long offset, RecordSink sink) {
         return read(segment, offset, sink, () -> {});
     }
@@ -137,15 +118,16 @@ public final class SegmentReads {
             if (offset >= end
                     || isInMemory(segment, offset, Math.min(end - offset, sink.entriesMax()))) {
                 requireHeld.run();
-                var pass = new Pass(segment, offset, end, sink);
-                pass.skipsLeft = SKIPPED_AT_ONCE_MAX + Math.min(end - offset, sink.entriesMax());
-                pass.expandedBytesLeft = EXPANDED_AT_ONCE_BYTES_MAX;
+                ReadPass pass = pass(segment, offset, end, sink);
+                pass.limit(
+                        SKIPPED_AT_ONCE_MAX + Math.min(end - offset, sink.entriesMax()),
+                        EXPANDED_AT_ONCE_BYTES_MAX);
                 ReadResult result = pass.run();
                 if (pass.needsWorker()) {
                     if (result.count() > 0) {
                         return CompletableFuture.supplyAsync(pass::resume, workers);
                     }
-                } else if (result.count() > 0 || (pass.skipsLeft > 0 && !pass.needsScan())) {
+                } else if (result.count() > 0 || (pass.maySkip() && !pass.needsScan())) {
                     return CompletableFuture.completedFuture(result);
                 }
             }
@@ -173,10 +155,7 @@ public final class SegmentReads {
         return Math.min(stored, agreedCount.apply(segment).orElse(unsealed));
     }
 
-    /**
-     * The offset from which all entries were appended at or after a time, in milliseconds since
-     * 1970. It is the end of what may be read if there are none.
-     */
+    @Override
     public CompletionStage<Long> offsetAtTime(StoredSegment segment, long epochMillis) {
         return CompletableFuture.supplyAsync(
                 () -> {
@@ -198,22 +177,13 @@ public final class SegmentReads {
                                 segment, inOriginal, blocks -> blocks.offsetAtTime(epochMillis)));
     }
 
-    /**
-     * Looks up the first entry, from an offset on, whose timestamp is at least this. An entry
-     * without a timestamp of its own counts with its append time.
-     *
-     * @return the entry's offset, or the segment's count if there is none; empty if the segment has
-     *     no index here
-     */
+    @Override
     public CompletionStage<OptionalLong> offsetAtTimestamp(
             StoredSegment segment, long fromOffset, long timestampMillis) {
         return lookUp(segment, index -> index.offsetAt(fromOffset, timestampMillis));
     }
 
-    /**
-     * Looks up the latest timestamp from an offset on, like {@link #offsetAtTimestamp}. It is -1 if
-     * there are no such entries.
-     */
+    @Override
     public CompletionStage<OptionalLong> maxTimestamp(StoredSegment segment, long fromOffset) {
         return lookUp(segment, index -> index.latest(fromOffset));
     }
@@ -233,11 +203,7 @@ public final class SegmentReads {
         return agreedCount.apply(segment).orElseGet(() -> replicas.count(segment));
     }
 
-    /**
-     * The offset of a numbered entry in a sealed segment, if it has that entry.
-     *
-     * @return fails with an {@link IllegalStateException} while that cannot be determined
-     */
+    @Override
     public CompletionStage<OptionalLong> find(StoredSegment segment, ProducerSequence mark) {
         return finder.find(segment, mark, () -> sealedCount(segment))
                 .thenApply(
@@ -251,14 +217,13 @@ public final class SegmentReads {
             StoredSegment segment, long offset, RecordSink sink, Runnable requireHeld) {
         long end = endFor(segment, offset);
         requireHeld.run();
-        var pass = new Pass(segment, offset, end, sink);
+        ReadPass pass = pass(segment, offset, end, sink);
         ReadResult result = pass.run();
         if (result.count() == 0 && pass.needsScan()) {
             return replicas.producers()
                     .transactionsOf(segment, end)
                     .thenApplyAsync(
-                            scanned -> new Pass(segment, offset, end, sink).with(scanned).run(),
-                            workers);
+                            scanned -> pass(segment, offset, end, sink, scanned).run(), workers);
         }
         PackedSegment blocks = packed.find(segment);
         if (blocks != null) {
@@ -328,179 +293,33 @@ public final class SegmentReads {
                         || warm.isWarm(segment, offset, count));
     }
 
-    /** One read of the offsets {@code [from, end)}. */
-    private final class Pass implements BatchVisitor {
+    private ReadPass pass(StoredSegment segment, long from, long end, RecordSink sink) {
+        return pass(segment, from, end, sink, null);
+    }
 
-        private final StoredSegment segment;
-        private final long end;
-        private final RecordSink sink;
-        private final int entriesMax;
-        private long next;
-        private int count;
-        private boolean isRefused;
-        private long skipsLeft = Long.MAX_VALUE;
-        private long expandedBytesLeft = Long.MAX_VALUE;
+    private ReadPass pass(
+            StoredSegment segment,
+            long from,
+            long end,
+            RecordSink sink,
+            @Nullable SegmentTransactions scanned) {
+        var source =
+                new ReadPass.Source() {
+                    @Override
+                    public long visit(long offset, EntryVisitor visitor) {
+                        return replicas.read(
+                                segment, offset, () -> log.visit(segment, offset, visitor));
+                    }
 
-        /** Null until the read meets a transactional entry. */
-        private @Nullable TransactionFilter filter;
-
-        private Action lastAction = Action.OFFER;
-
-        Pass(StoredSegment segment, long from, long end, RecordSink sink) {
-            this.segment = segment;
-            this.end = end;
-            this.sink = sink;
-            this.entriesMax = sink.entriesMax();
-            this.next = from;
-        }
-
-        Pass with(SegmentTransactions scanned) {
-            filter = filterFor(scanned);
-            return this;
-        }
-
-        boolean needsWorker() {
-            return expandedBytesLeft < 0;
-        }
-
-        /** Continues on a worker, at the batch that was too large for the calling thread. */
-        ReadResult resume() {
-            expandedBytesLeft = Long.MAX_VALUE;
-            isRefused = false;
-            return run();
-        }
-
-        boolean needsScan() {
-            return lastAction == Action.SCAN;
-        }
-
-        private TransactionFilter filterFor(@Nullable SegmentTransactions inSegment) {
-            return new TransactionFilter(segment, sink, inSegment, checkpoints.apply(segment));
-        }
-
-        private TransactionFilter filter() {
-            if (filter == null) {
-                filter = filterFor(transactionsUpTo(segment, end));
-            }
-            return filter;
-        }
-
-        private Action actionFor(long offset, ByteBuffer stored) {
-            lastAction = filter().actionFor(offset, stored);
-            return lastAction;
-        }
-
-        ReadResult run() {
-            try {
-                if (next < end) {
-                    visitLog();
-                }
-            } catch (RuntimeException unreadable) {
-                if (count == 0) {
-                    throw unreadable;
-                }
-            }
-            Stop early = lastAction == Action.STOP ? Stop.END_OF_TOPIC : Stop.LIMIT;
-            return new ReadResult(
-                    new CursorPosition(segment.number(), next),
-                    next < end ? early : Stop.END_OF_SEGMENT,
-                    count);
-        }
-
-        private void visitLog() {
-            long from = next;
-            long resume = replicas.read(segment, from, () -> log.visit(segment, from, this));
-            if (isRefused) {
-                return;
-            }
-            next = Math.min(resume, end);
-            if (next == from) {
-                throw new SegmentStateException(
-                        "%s was replaced on this node while it was read".formatted(segment));
-            }
-        }
-
-        @Override
-        public Choice visitBatch(
-                long offset, long appendedMillis, long[] transactions, WholeBatch batch) {
-            if (endsBefore(offset)) {
-                return Choice.STOP;
-            }
-            next = offset;
-            if (sink.isolation() == RecordSink.Isolation.STORED) {
-                return Choice.EXPAND;
-            }
-            for (long transaction : transactions) {
-                Action action = filter().actionFor(transaction);
-                if (action != Action.OFFER) {
-                    return FORMS_OF_ONE_APPEND.contains(batch.form())
-                            ? withhold(batch, action)
-                            : Choice.EXPAND;
-                }
-            }
-            if (batch.offsetCount() > end - offset || batch.count() > entriesMax - count) {
-                return Choice.EXPAND;
-            }
-            if (sink.decompresses(batch) && !mayExpand(batch)) {
-                return Choice.STOP;
-            }
-            Choice choice = sink.offerBatch(offset, appendedMillis, batch);
-            if (choice == Choice.TAKE) {
-                next += batch.offsetCount();
-                count += batch.count();
-            }
-            isRefused = choice == Choice.STOP;
-            return choice;
-        }
-
-        private Choice withhold(WholeBatch batch, Action action) {
-            lastAction = action;
-            if (action != Action.SKIP) {
-                isRefused = true;
-                return Choice.STOP;
-            }
-            next = Math.min(end, next + batch.offsetCount());
-            skipsLeft -= batch.count();
-            return Choice.TAKE;
-        }
-
-        @Override
-        public boolean wantsMore() {
-            return count < entriesMax
-                    && next < end
-                    && skipsLeft > 0
-                    && (count == 0 || sink.bytesWanted() > 0);
-        }
-
-        @Override
-        public boolean mayExpand(WholeBatch batch) {
-            expandedBytesLeft -= batch.plainBytes();
-            isRefused = needsWorker();
-            return !isRefused;
-        }
-
-        private boolean endsBefore(long offset) {
-            isRefused = count > 0 && count >= entriesMax;
-            return isRefused || offset >= end;
-        }
-
-        @Override
-        public boolean visit(long offset, long appendedMillis, ByteBuffer stored) {
-            if (endsBefore(offset)) {
-                return false;
-            }
-            next = offset;
-            Action action =
-                    EntryHeader.isTransactional(stored) ? actionFor(offset, stored) : Action.OFFER;
-            if (action == Action.SKIP) {
-                return ++next < end && --skipsLeft > 0;
-            }
-            if (action != Action.OFFER || !sink.offer(offset, appendedMillis, stored)) {
-                isRefused = true;
-                return false;
-            }
-            next++;
-            return ++count < entriesMax && next < end;
-        }
+                    @Override
+                    public TransactionFilter filter() {
+                        return TransactionFilter.of(
+                                segment,
+                                sink,
+                                scanned != null ? scanned : transactionsUpTo(segment, end),
+                                checkpoints.apply(segment));
+                    }
+                };
+        return new ReadPass(segment, source, from, end, sink);
     }
 }

@@ -7,8 +7,10 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.SegmentTransactions;
 import io.walrus.node.storage.read.RecordSink.Isolation;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Decides which transactional entries of a segment one read returns. Not thread-safe. */
@@ -24,27 +26,58 @@ final class TransactionFilter {
         SCAN
     }
 
-    private final StoredSegment segment;
     private final Isolation isolation;
     private final Set<Long> skipped;
     private final @Nullable SegmentTransactions inSegment;
-    private final Optional<TransactionCheckpoint> checkpoint;
+    private final LongFunction<Status> withoutMarker;
     private long lastTransaction;
     private Action lastAction = Action.STOP;
+
+    private TransactionFilter(
+            Isolation isolation,
+            Set<Long> skipped,
+            @Nullable SegmentTransactions inSegment,
+            LongFunction<Status> withoutMarker) {
+        this.isolation = isolation;
+        this.skipped = skipped;
+        this.inSegment = inSegment;
+        this.withoutMarker = withoutMarker;
+    }
 
     /**
      * @param inSegment covers all entries that the read may reach; null if they need a scan
      */
-    TransactionFilter(
+    static TransactionFilter of(
             StoredSegment segment,
             RecordSink sink,
             @Nullable SegmentTransactions inSegment,
             Optional<TransactionCheckpoint> checkpoint) {
-        this.segment = segment;
-        this.isolation = sink.isolation();
-        this.skipped = sink.skippedTransactions();
-        this.inSegment = inSegment;
-        this.checkpoint = checkpoint;
+        // Compaction keeps only committed records.
+        boolean isDecided = segment.generation() > 0 && sink.isolation() == Isolation.COMMITTED;
+        return new TransactionFilter(
+                isDecided ? Isolation.UNCOMMITTED : sink.isolation(),
+                sink.skippedTransactions(),
+                inSegment,
+                transaction ->
+                        checkpoint.isPresent()
+                                ? checkpoint.get().statusOf(transaction, segment.number())
+                                : Status.OPEN);
+    }
+
+    /**
+     * Hides from every reader what a merge would have removed from a piece of a folded segment.
+     *
+     * @param aborted the aborted transactions that have no marker in the piece
+     */
+    static TransactionFilter ofFolded(SegmentTransactions inPiece, List<Long> aborted) {
+        return new TransactionFilter(
+                Isolation.COMMITTED,
+                Set.of(),
+                inPiece,
+                transaction ->
+                        aborted.contains(transaction) || aborted.contains(TransactionCheckpoint.ALL)
+                                ? Status.ABORTED
+                                : Status.COMMITTED);
     }
 
     Action actionFor(long offset, ByteBuffer stored) {
@@ -56,8 +89,7 @@ final class TransactionFilter {
 
     /** The action for the records of a transaction. */
     Action actionFor(long transaction) {
-        // Compaction keeps only committed records.
-        if (isolation != Isolation.COMMITTED || segment.generation() > 0) {
+        if (isolation != Isolation.COMMITTED) {
             return Action.OFFER;
         }
         if (inSegment == null) {
@@ -74,10 +106,7 @@ final class TransactionFilter {
         if (skipped.contains(transaction)) {
             return Action.SKIP;
         }
-        Status status =
-                byMarker == Status.OPEN && checkpoint.isPresent()
-                        ? checkpoint.get().statusOf(transaction, segment.number())
-                        : byMarker;
+        Status status = byMarker == Status.OPEN ? withoutMarker.apply(transaction) : byMarker;
         return switch (status) {
             case COMMITTED -> Action.OFFER;
             case ABORTED -> Action.SKIP;

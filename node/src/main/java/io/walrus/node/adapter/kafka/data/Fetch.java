@@ -14,6 +14,7 @@ import io.walrus.node.storage.read.RecordSink.Isolation;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
+import io.walrus.node.task.Stages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -366,7 +367,9 @@ final class Fetch {
         long topicOffset = fetch.awaitedOffset();
         SegmentMetadata last = partition.lastSegment();
         long base = last.baseOffset().orElse(Long.MAX_VALUE);
-        if (topicOffset < base) {
+        if (fetch.download().isPresent()) {
+            Stages.onSuccess(fetch.download().get(), ended -> wake());
+        } else if (topicOffset < base) {
             if (!fetch.isHeldBack() || !startsTransaction(partition, topicOffset)) {
                 waiter.retrySoon();
             }

@@ -8,6 +8,7 @@ import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.operation.read.TopicReads;
 import io.walrus.node.plane.FailingRequests;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.storage.read.RecordSink.Isolation;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -47,6 +48,11 @@ final class PartitionFetch {
     private final PartitionData result = new PartitionData();
 
     private FetchedRecords records;
+
+    /** Whether the latest read has ended at entries that have not arrived from the object store. */
+    private boolean isCold;
+
+    private Optional<CompletionStage<Void>> download = Optional.empty();
 
     /** What the latest read covered. */
     private FetchReads.@Nullable Range range;
@@ -114,7 +120,13 @@ final class PartitionFetch {
 
     /** Whether waiting for more entries is pointless. */
     boolean isFinished() {
-        return result.errorCode() != Errors.NONE.code() || records.isFull();
+        // An immediate error would make the consumer spin during an outage of the object store.
+        return (result.errorCode() != Errors.NONE.code() && !isCold) || records.isFull();
+    }
+
+    /** The download that lets the next read advance, if there is one. */
+    Optional<CompletionStage<Void>> download() {
+        return download;
     }
 
     /** The partition's part of the reply, which {@link #finish} completes. */
@@ -129,6 +141,10 @@ final class PartitionFetch {
      * @param firstBytesMax the memory for a record beyond the limits, or 0 if the reply has records
      */
     CompletionStage<Void> read(Round round, int moreBytesMax, long firstBytesMax) {
+        if (isCold) {
+            isCold = false;
+            result.setErrorCode(Errors.NONE.code());
+        }
         try {
             TopicMetadata partition = find(round);
             int bytesMax = Math.min(bytesMax(), records.bytes() + moreBytesMax);
@@ -158,6 +174,11 @@ final class PartitionFetch {
 
     private @Nullable Void endRead(TopicMetadata partition, @Nullable Throwable failure) {
         records.trim();
+        isCold = ColdReadException.isCauseOf(failure);
+        download = ColdReadException.downloadOf(failure);
+        if (download.isPresent()) {
+            return null;
+        }
         if (failure == null) {
             outcomes.succeeded(partition.name(), OPERATION);
             return null;

@@ -6,7 +6,9 @@ import io.walrus.node.adapter.kafka.api.Brokers;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -86,7 +88,11 @@ final class Partitions {
         if (Errors.maybeUnwrapException(failure) instanceof ApiException refused) {
             return Errors.forException(refused);
         }
-        return switch (Refusals.of(failure).code()) {
+        RefusedException refusal = Refusals.from(failure);
+        if (refusal.is(Reason.STORE_UNAVAILABLE) || refusal.is(Reason.DOWNLOADING)) {
+            return Errors.KAFKA_STORAGE_ERROR;
+        }
+        return switch (refusal.code()) {
             case NO_TOPIC -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
             case DAMAGED -> Errors.CORRUPT_MESSAGE;
             case STORAGE_FAILED -> Errors.KAFKA_STORAGE_ERROR;

@@ -2,6 +2,7 @@ package io.walrus.node.adapter.kafka.data;
 
 import io.walrus.internal.NegativeTimestamps;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
@@ -15,6 +16,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.packed.DescriptionCache;
 import io.walrus.node.storage.packed.DescriptionCache.Reload;
+import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.storage.read.RecordSink.Isolation;
@@ -67,6 +69,12 @@ final class TimestampSearch {
                         0,
                         timestampMillis
                                 - TopicSettings.timestampAfterMillisMax(partition.settings()));
+        if (partition.segments().stream()
+                .anyMatch(segment -> isOffloadedSince(segment, earliestAppend))) {
+            // Finding the start would need the object store, whereas the metadata rules out whole
+            // segments.
+            return new Search(partition, 0, end, request).first(0, timestampMillis);
+        }
         CompletionStage<CursorPosition> start =
                 services.dataPlane()
                         .placeAt(StoredTopic.of(partition), earliestAppend)
@@ -80,7 +88,7 @@ final class TimestampSearch {
                             TopicOffsets.offsetOf(partition, place)
                                     .orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception);
                     var search = new Search(partition, from, end, request);
-                    return withMemory(request, () -> search.first(0, timestampMillis));
+                    return search.first(0, timestampMillis);
                 });
     }
 
@@ -92,18 +100,21 @@ final class TimestampSearch {
     CompletionStage<Optional<Found>> findLatest(
             TopicMetadata partition, long end, KafkaRequest request) {
         var search = new Search(partition, 0, end, request);
-        return withMemory(
-                request, () -> search.latest(partition.segments().size() - 1, Optional.empty()));
+        return search.latest(partition.segments().size() - 1, Optional.empty());
+    }
+
+    private static boolean isOffloadedSince(SegmentMetadata segment, long millis) {
+        return segment.isOffloaded() && segment.size().orElseThrow().newestMillis() >= millis;
     }
 
     /** A read from another node arrives as one reply, which needs memory. */
     private <T> CompletionStage<T> withMemory(
-            KafkaRequest request, Supplier<CompletionStage<T>> search) {
+            KafkaRequest request, Supplier<CompletionStage<T>> read) {
         NodeMemory memory = services.memory();
         return request.awaitMemory(
                         memory.budget(NodeMemory.Use.REPLIES),
                         Math.max(READ_BYTES, memory.entryBytesMax()))
-                .thenCompose(reserved -> reserved.closeAfter(search));
+                .thenCompose(reserved -> reserved.closeAfter(read));
     }
 
     private long rememberedLatest(StoredSegment segment) {
@@ -211,6 +222,7 @@ final class TimestampSearch {
             return request.isConnected()
                     && !segment.isGivenUp()
                     && startOf(segment) < endOf(segment)
+                    && segment.remote().map(RemoteCopy::timestampMillisMax).orElse(millis) >= millis
                     && rememberedLatest(stored(segment)) >= millis;
         }
 
@@ -222,7 +234,11 @@ final class TimestampSearch {
             long offset = startOf(segment) - baseOf(segment);
             return services.dataPlane()
                     .timestampIn(stored(segment), offset, millis)
-                    .exceptionally(failure -> Optional.empty())
+                    .exceptionallyCompose(
+                            failure ->
+                                    segment.isOffloaded()
+                                            ? CompletableFuture.failedStage(failure)
+                                            : CompletableFuture.completedStage(Optional.empty()))
                     .thenApply(
                             index -> {
                                 if (offset == 0 && index.isPresent()) {
@@ -325,14 +341,17 @@ final class TimestampSearch {
                     CompletableFuture.completedStage(from)
                             .thenApply(
                                     offset -> TopicOffsets.placeOf(partition, offset).orElseThrow())
-                            .thenCompose(
-                                    place -> services.plane().reads().read(partition, place, this))
+                            .thenCompose(place -> ColdReadException.retrying(() -> readAt(place)))
                             .thenAccept(ended -> afterRead(from, ended))
                             .exceptionally(
                                     failure -> {
                                         result.completeExceptionally(failure);
                                         return null;
                                     });
+        }
+
+        private CompletionStage<ReadResult> readAt(CursorPosition place) {
+            return withMemory(request, () -> services.plane().reads().read(partition, place, this));
         }
 
         private void afterRead(long from, ReadResult ended) {

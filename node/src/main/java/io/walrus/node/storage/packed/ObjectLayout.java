@@ -1,0 +1,124 @@
+package io.walrus.node.storage.packed;
+
+import io.walrus.node.storage.producer.SegmentSummary;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntFunction;
+
+/**
+ * The summary and the index of a segment whose blocks are concatenated in one object. Blocks of
+ * entries are numbered from 0. Immutable. Unexpected bytes are reported as damage.
+ */
+public final class ObjectLayout {
+
+    private static final int FORMAT = 2;
+
+    private final PackedFooter footer;
+    private final StoredBlock storedIndex;
+    private final PackedIndex index;
+    private final Optional<SegmentSummary> summary;
+
+    /**
+     * @param end the last bytes of the object, which include its tail
+     */
+    public ObjectLayout(byte[] end, long objectBytes, long count) {
+        long base = objectBytes - end.length;
+        footer = PackedFooter.endOf(end);
+        storedIndex = cut(end, footer.indexPosition() - base, end.length);
+        if (footer.count() != count || storedIndex.format() != FORMAT) {
+            throw StoredBlock.damaged(
+                    "expected %d offsets in format %d, found %d in format %d"
+                            .formatted(count, FORMAT, footer.count(), storedIndex.format()));
+        }
+        index = PackedIndex.decode(storedIndex);
+        summary =
+                cut(end, positionOf(blockCount()) - base, footer.indexPosition() - base)
+                        .readSummary();
+    }
+
+    /** Empty if the segment was merged before its upload. */
+    public Optional<SegmentSummary> summary() {
+        return summary;
+    }
+
+    public int blockCount() {
+        return index.rows().size();
+    }
+
+    /** The block in which a read from an offset starts, or the block count at the end. */
+    public int blockOf(long offset) {
+        return offset < footer.count() ? index.blockOf(offset) : blockCount();
+    }
+
+    public long positionOf(int block) {
+        return index.positionOf(block + 1);
+    }
+
+    /** The number of leading bytes that the {@link #checksum} covers. */
+    public long checkedBytes() {
+        return footer.indexPosition();
+    }
+
+    public int checksum() {
+        return footer.checksum();
+    }
+
+    /** Checks and returns the blocks {@code [first, end)}, given the bytes from a position on. */
+    public List<StoredBlock> split(byte[] bytes, long position, int first, int end) {
+        var blocks = new ArrayList<StoredBlock>(end - first);
+        for (int number = first; number < end; number++) {
+            StoredBlock block =
+                    cut(bytes, positionOf(number) - position, positionOf(number + 1) - position);
+            PackedSegment.requireFirst(
+                    index.rows().get(number), new BatchBlock(block).firstOffset());
+            blocks.add(block);
+        }
+        return blocks;
+    }
+
+    /** Returns a reader of the entries, which shares the caches of the node's own segments. */
+    public PackedSegment reader(PackedSegments local, IntFunction<StoredBlock> blocks) {
+        var source =
+                new BlockSource() {
+                    @Override
+                    public long blockCount() {
+                        return footer.blockCount();
+                    }
+
+                    @Override
+                    public StoredBlock index() {
+                        return storedIndex;
+                    }
+
+                    @Override
+                    public StoredBlock read(long number, long position, int length) {
+                        return blocks.apply((int) number - 1);
+                    }
+                };
+        return new PackedSegment(
+                source,
+                FORMAT,
+                footer.count(),
+                local.cache(),
+                local.descriptions().cache(),
+                () -> {});
+    }
+
+    public long memoryBytes() {
+        return storedIndex.bytes().length
+                + index.memoryBytes()
+                + summary.map(all -> all.producers().length() + all.transactions().memoryBytes())
+                        .orElse(0L);
+    }
+
+    private static StoredBlock cut(byte[] bytes, long from, long end) {
+        if (from < 0 || from >= end || end > bytes.length) {
+            throw StoredBlock.damaged(
+                    "expected it within %d bytes, found it at [%d, %d)"
+                            .formatted(bytes.length, from, end));
+        }
+        return new StoredBlock(Arrays.copyOfRange(bytes, (int) from, (int) end));
+    }
+}

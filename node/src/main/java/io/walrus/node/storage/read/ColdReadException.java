@@ -1,0 +1,77 @@
+package io.walrus.node.storage.read;
+
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.Failures;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A read needs bytes that have not arrived from the object store. Its caller releases what others
+ * may need, and tries again. The download continues in the meantime.
+ */
+public final class ColdReadException extends RuntimeException {
+
+    /** Other nodes recognize an outage by these words. */
+    public static final String UNAVAILABLE = "the object store is unavailable";
+
+    private static final long serialVersionUID = 1L;
+
+    /** A read needs three downloads, unless it crosses holes or loses a range to other readers. */
+    private static final int WAITS_MAX = 64;
+
+    private final transient Optional<CompletionStage<Void>> download;
+
+    private ColdReadException(String message, Optional<CompletionStage<Void>> download) {
+        super(message, null, false, false);
+        this.download = download;
+    }
+
+    static ColdReadException downloading(StoredSegment segment, CompletionStage<Void> download) {
+        return new ColdReadException(
+                "%s is being downloaded from the object store; try again".formatted(segment),
+                Optional.of(download));
+    }
+
+    static ColdReadException unavailable(StoredSegment segment, String cause) {
+        return new ColdReadException(
+                "cannot read %s, because %s: %s; try again later"
+                        .formatted(segment, UNAVAILABLE, cause),
+                Optional.empty());
+    }
+
+    /** Returns whether a read has failed because of a download or an outage. */
+    public static boolean isCauseOf(@Nullable Throwable failure) {
+        return failure != null && Failures.causeOf(failure) instanceof ColdReadException;
+    }
+
+    /**
+     * Returns the download after which a failed read should be repeated, or empty for an outage and
+     * any other failure. The stage completes within seconds, and never fails.
+     */
+    public static Optional<CompletionStage<Void>> downloadOf(@Nullable Throwable failure) {
+        return failure != null && Failures.causeOf(failure) instanceof ColdReadException cold
+                ? cold.download
+                : Optional.empty();
+    }
+
+    /** Repeats a read after each download that it needs. */
+    public static <T> CompletionStage<T> retrying(Supplier<CompletionStage<T>> read) {
+        return retrying(read, WAITS_MAX);
+    }
+
+    private static <T> CompletionStage<T> retrying(
+            Supplier<CompletionStage<T>> read, int waitsLeft) {
+        return read.get()
+                .exceptionallyCompose(
+                        failure -> {
+                            Optional<CompletionStage<Void>> awaited = downloadOf(failure);
+                            return awaited.isEmpty() || waitsLeft == 0
+                                    ? CompletableFuture.failedStage(failure)
+                                    : awaited.get()
+                                            .thenCompose(ended -> retrying(read, waitsLeft - 1));
+                        });
+    }
+}

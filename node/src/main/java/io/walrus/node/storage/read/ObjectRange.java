@@ -1,0 +1,65 @@
+package io.walrus.node.storage.read;
+
+import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.StoreException;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.node.storage.engine.StorageFailures;
+import io.walrus.node.storage.remote.Manifest;
+import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.wal.WalException;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * What one request reads of an object.
+ *
+ * @param parser checks the bytes, and throws a {@link WalException} if they are damaged
+ */
+record ObjectRange<T>(Id id, Class<T> type, Function<byte[], T> parser) {
+
+    record Id(String key, long position, int length) {}
+
+    static ObjectRange<Manifest> ofManifest(RemoteCopy copy) {
+        return new ObjectRange<>(
+                new Id(copy.key(), 0, copy.tailBytes()),
+                Manifest.class,
+                bytes -> Manifest.decode(bytes).orElseThrow(ObjectRange::damagedManifest));
+    }
+
+    /** Completes with empty if the object is missing, or if two downloads in a row are damaged. */
+    CompletionStage<Optional<T>> download(RemoteStore remote, RemoteStore.Lane lane) {
+        return CompletableFuture.completedStage(lane)
+                .thenCompose(chosen -> remote.call(chosen, this::readTwice))
+                .exceptionallyCompose(
+                        failure ->
+                                StoreException.is(StoreException.Kind.NOT_FOUND, failure)
+                                        ? CompletableFuture.completedStage(Optional.empty())
+                                        : CompletableFuture.failedStage(failure));
+    }
+
+    private Optional<T> readTwice(ObjectStore store) throws IOException {
+        Optional<T> first = read(store);
+        return first.isPresent() ? first : read(store);
+    }
+
+    private Optional<T> read(ObjectStore store) throws IOException {
+        byte[] bytes = store.read(id.key(), id.position(), id.length());
+        try {
+            return bytes.length == id.length()
+                    ? Optional.of(parser.apply(bytes))
+                    : Optional.empty();
+        } catch (WalException refused) {
+            if (StorageFailures.isDamage(refused)) {
+                return Optional.empty();
+            }
+            throw refused;
+        }
+    }
+
+    private static WalException damagedManifest() {
+        return new WalException(WalException.Kind.DAMAGED, "the manifest is damaged");
+    }
+}

@@ -1,0 +1,375 @@
+package io.walrus.node.storage.read;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.copy.EntryFinder;
+import io.walrus.node.storage.engine.SegmentStateException;
+import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.format.ProducerSequence;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.DescriptionCache;
+import io.walrus.node.storage.packed.DescriptionCache.Reload;
+import io.walrus.node.storage.packed.PackedSegments;
+import io.walrus.node.storage.packed.TimestampIndex;
+import io.walrus.node.storage.producer.ProducerHistoryFormat;
+import io.walrus.node.storage.producer.SegmentSummary;
+import io.walrus.node.storage.producer.SegmentTransactions;
+import io.walrus.node.storage.read.ReadResult.Stop;
+import io.walrus.node.storage.remote.Manifest.Piece;
+import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
+import io.walrus.wal.EntryVisitor;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/**
+ * Reads the copies of segments in the object store.
+ *
+ * <p>A worker reads only ranges that have arrived. If it lacks one, it requests the download and
+ * fails with a {@link ColdReadException}, so neither a thread nor a reply's memory waits for the
+ * store. Searches hold nothing, and therefore repeat themselves. Each attempt uses one view, which
+ * keeps a segment consistent with the outcomes of its transactions.
+ */
+public final class RemoteReads implements CopyReads {
+
+    /** The readers that see the same holes. */
+    private record Audience(
+            StoredSegment segment, RecordSink.Isolation isolation, Set<Long> skipped) {}
+
+    /**
+     * How far a read has found only holes. Its retry resumes there, because they may exceed the
+     * cache.
+     */
+    private record Holes(long end) implements DescriptionCache.Item {}
+
+    private record NextEntry(long offset) implements DescriptionCache.Item {}
+
+    private final MetadataService metadata;
+    private final Executor workers;
+    private final DescriptionCache cache;
+    private final Downloads downloads;
+    private final RemoteObjects objects;
+    private final Prefetcher prefetcher;
+
+    public RemoteReads(
+            MetadataService metadata,
+            RemoteStore remote,
+            PackedSegments local,
+            Executor workers,
+            MemoryBudget budget,
+            Scheduler scheduler) {
+        this.metadata = metadata;
+        this.workers = workers;
+        this.cache = local.descriptions().cache();
+        this.downloads = new Downloads(remote, budget, scheduler);
+        this.objects = new RemoteObjects(downloads, local);
+        this.prefetcher = new Prefetcher(downloads, objects);
+    }
+
+    @Override
+    public CompletionStage<ReadResult> read(StoredSegment segment, long offset, RecordSink sink) {
+        return attempt(segment, copy -> copy.read(offset, sink));
+    }
+
+    @Override
+    public CompletionStage<Long> offsetAtTime(StoredSegment segment, long epochMillis) {
+        return search(segment, copy -> copy.offsetAtTime(epochMillis));
+    }
+
+    @Override
+    public CompletionStage<OptionalLong> offsetAtTimestamp(
+            StoredSegment segment, long fromOffset, long timestampMillis) {
+        return search(
+                segment,
+                copy -> OptionalLong.of(copy.offsetAtTimestamp(fromOffset, timestampMillis)));
+    }
+
+    @Override
+    public CompletionStage<OptionalLong> maxTimestamp(StoredSegment segment, long fromOffset) {
+        return search(segment, copy -> OptionalLong.of(copy.maxTimestamp(fromOffset)));
+    }
+
+    /** The producers and transactions of a segment that was neither merged nor folded. */
+    public CompletionStage<SegmentSummary> summary(StoredSegment segment) {
+        return search(segment, Attempt::summary);
+    }
+
+    @Override
+    public CompletionStage<OptionalLong> find(StoredSegment segment, ProducerSequence mark) {
+        return search(
+                        segment,
+                        copy -> ProducerHistoryFormat.decode(copy.summary().producers().getBytes()))
+                .thenCompose(
+                        history ->
+                                EntryFinder.findIn(
+                                        history,
+                                        segment,
+                                        mark,
+                                        () -> scan(segment, 0, new MarkSearch(mark))));
+    }
+
+    private CompletionStage<OptionalLong> scan(StoredSegment segment, long from, MarkSearch sink) {
+        return search(segment, copy -> copy.read(from, sink))
+                .thenCompose(
+                        read ->
+                                sink.found.isPresent() || read.stop() != Stop.LIMIT
+                                        ? CompletableFuture.completedStage(sink.found)
+                                        : scan(segment, read.next().offset(), sink));
+    }
+
+    /**
+     * Moves an offset past the holes that are known to follow it, for a caller that must not depend
+     * on the store. The first call finds them in the background, for the later ones.
+     */
+    public long afterKnownHoles(StoredSegment segment, long offset) {
+        NextEntry known = cache.find(segment, NextEntry.class, offset);
+        if (known != null) {
+            return known.offset();
+        }
+        Stages.onSuccess(
+                search(segment, copy -> copy.read(offset, RecordSink.NOTHING)),
+                read ->
+                        cache.keep(
+                                segment,
+                                offset,
+                                new NextEntry(read.next().offset()),
+                                Reload.COSTLY));
+        return offset;
+    }
+
+    /** Releases the downloaded ranges. */
+    public void close() {
+        downloads.close();
+    }
+
+    private <T> CompletionStage<T> search(StoredSegment segment, Function<Attempt, T> work) {
+        return ColdReadException.retrying(() -> attempt(segment, work));
+    }
+
+    private <T> CompletionStage<T> attempt(StoredSegment segment, Function<Attempt, T> work) {
+        return CompletableFuture.completedStage(segment)
+                .thenApplyAsync(wanted -> new Attempt(wanted).run(work), workers);
+    }
+
+    /** Works on one segment in the current view. */
+    private final class Attempt {
+        private final StoredSegment segment;
+        private final TopicMetadata topic;
+        private final SegmentMetadata row;
+        private final Piece whole;
+        private final long count;
+
+        Attempt(StoredSegment segment) {
+            ClusterMetadata view = metadata.view();
+            this.segment = segment;
+            this.row =
+                    segment.knownIn(view)
+                            .filter(SegmentMetadata::isUploaded)
+                            .orElseThrow(
+                                    () ->
+                                            new SegmentStateException(
+                                                    segment + " has just changed; try again"));
+            this.topic = segment.topic().knownIn(view).orElseThrow();
+            this.whole = RemoteObjects.wholeOf(row);
+            this.count = row.count().orElseThrow();
+        }
+
+        <T> T run(Function<Attempt, T> work) {
+            try {
+                return work.apply(this);
+            } catch (Downloads.Miss miss) {
+                throw downloads.request(
+                        miss, segment, markMissing(segment.id(), whole.copy().key()));
+            }
+        }
+
+        ReadResult read(long from, RecordSink sink) {
+            var audience = new Audience(segment, sink.isolation(), sink.skippedTransactions());
+            Holes known = cache.find(audience, Holes.class, from);
+            long next = known == null ? from : known.end();
+            for (Piece piece : objects.piecesFrom(row, next)) {
+                RemoteObject object = objects.open(piece);
+                long first = Math.max(0, next - piece.start());
+                var pass =
+                        new ReadPass(
+                                segment,
+                                sourceOf(piece, object, sink),
+                                first,
+                                piece.size().entries(),
+                                sink);
+                ReadResult result;
+                try {
+                    result = pass.run();
+                } finally {
+                    next = pass.reached();
+                    object.pass(first, next - piece.start());
+                    if (pass.count() == 0 && next > from) {
+                        cache.keep(audience, from, new Holes(next), Reload.CHEAP);
+                    }
+                }
+                boolean endsPiece = result.stop() == Stop.END_OF_SEGMENT;
+                if (result.count() > 0) {
+                    prefetcher.afterRead(topic, row, from, next);
+                    return endsPiece && next < count ? result.stoppedAt(Stop.LIMIT) : result;
+                }
+                if (!endsPiece) {
+                    return result;
+                }
+            }
+            if (from < count) {
+                prefetcher.afterRead(topic, row, from, count);
+            }
+            return new ReadResult(
+                    new CursorPosition(segment.number(), Math.max(from, count)),
+                    Stop.END_OF_SEGMENT,
+                    0);
+        }
+
+        private ReadPass.Source sourceOf(Piece piece, RemoteObject object, RecordSink sink) {
+            return new ReadPass.Source() {
+                @Override
+                public long visit(long offset, EntryVisitor visitor) {
+                    return object.reader().visit(offset, visitor);
+                }
+
+                @Override
+                public TransactionFilter filter() {
+                    if (segment.generation() == 0) {
+                        return TransactionFilter.of(
+                                segment,
+                                sink,
+                                summaryOf(object).transactions(),
+                                topic.transactions());
+                    }
+                    return TransactionFilter.ofFolded(
+                            object.summary()
+                                    .map(SegmentSummary::transactions)
+                                    .orElseGet(SegmentTransactions::new),
+                            piece.copy().aborted());
+                }
+
+                @Override
+                public long start() {
+                    return piece.start();
+                }
+            };
+        }
+
+        long offsetAtTime(long epochMillis) {
+            if (whole.size().newestMillis() < epochMillis) {
+                return count;
+            }
+            if (whole.size().oldestMillis() >= epochMillis) {
+                return 0;
+            }
+            for (Piece piece : objects.piecesFrom(row, 0)) {
+                if (piece.size().newestMillis() >= epochMillis) {
+                    return piece.start()
+                            + (piece.size().oldestMillis() >= epochMillis
+                                    ? 0
+                                    : objects.open(piece).reader().offsetAtTime(epochMillis));
+                }
+            }
+            return count;
+        }
+
+        long offsetAtTimestamp(long from, long millis) {
+            if (whole.copy().timestampMillisMax() < millis) {
+                return count;
+            }
+            for (Piece piece : objects.piecesFrom(row, from)) {
+                if (piece.copy().timestampMillisMax() >= millis) {
+                    long found =
+                            timestampsOf(piece).offsetAt(Math.max(0, from - piece.start()), millis);
+                    if (found < piece.size().entries()) {
+                        return piece.start() + found;
+                    }
+                }
+            }
+            return count;
+        }
+
+        long maxTimestamp(long from) {
+            long latest = -1;
+            for (Piece piece : from == 0 ? List.of(whole) : objects.piecesFrom(row, from)) {
+                latest =
+                        Math.max(
+                                latest,
+                                from <= piece.start()
+                                        ? piece.copy().timestampMillisMax()
+                                        : timestampsOf(piece).latest(from - piece.start()));
+            }
+            return latest;
+        }
+
+        private TimestampIndex timestampsOf(Piece piece) {
+            return objects.open(piece).reader().timestamps();
+        }
+
+        SegmentSummary summary() {
+            if (segment.generation() > 0) {
+                throw new SegmentStateException(segment + " was merged, so it has no summary");
+            }
+            return summaryOf(objects.open(whole));
+        }
+
+        private SegmentSummary summaryOf(RemoteObject object) {
+            return object.summary()
+                    .orElseThrow(
+                            () ->
+                                    new SegmentStateException(
+                                            "expected a summary in the object of %s, found none"
+                                                    .formatted(segment)));
+        }
+    }
+
+    /**
+     * The proposal is refused if the object has expired. If it is lost, the next download repeats
+     * it.
+     */
+    private Runnable markMissing(SegmentId segment, String key) {
+        return () -> metadata.propose(new TieringCommand.MarkCopy(segment, key, true));
+    }
+
+    /** Takes the entries before a numbered one. */
+    private static final class MarkSearch implements RecordSink {
+        private final ProducerSequence wanted;
+        private OptionalLong found = OptionalLong.empty();
+
+        MarkSearch(ProducerSequence wanted) {
+            this.wanted = wanted;
+        }
+
+        @Override
+        public Isolation isolation() {
+            return Isolation.STORED;
+        }
+
+        @Override
+        public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
+            ProducerSequence mark = EntryHeader.markOf(offset, stored);
+            if (mark.producer() == wanted.producer() && mark.sequence() == wanted.sequence()) {
+                found = OptionalLong.of(offset);
+            }
+            return found.isEmpty();
+        }
+
+        @Override
+        public int bytesWanted() {
+            return Integer.MAX_VALUE;
+        }
+    }
+}
