@@ -64,7 +64,7 @@ public record UpgradeStatus(
                             "0.3.0"),
                     new Level(
                             FeatureLevel.SAFEGUARDS,
-                            "users, ACLs and quotas, batches that stay compressed, descriptions of sealed segments, merging old segments, announcing added listeners, exact detection of transactions that have lost a part, removing read segments that end in a marker, and a separate pause for each backup",
+                            "tiered storage, users, ACLs and quotas, batches that stay compressed, descriptions of sealed segments, merging old segments, announcing added listeners, exact detection of transactions that have lost a part, removing read segments that end in a marker, and a separate pause for each backup",
                             "0.4.0"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {
