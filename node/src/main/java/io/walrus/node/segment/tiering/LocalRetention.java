@@ -96,15 +96,9 @@ final class LocalRetention {
 
     private Plan planFor(ClusterMetadata view, String partition) {
         return view.topic(partition)
-                .filter(topic -> topic.isTiered() && isResponsibleFor(topic))
+                .filter(topic -> topic.isTiered() && node.isResponsibleFor(topic))
                 .map(this::planFor)
                 .orElse(Plan.waiting(PartitionTurns.NEVER));
-    }
-
-    private boolean isResponsibleFor(TopicMetadata topic) {
-        int leader = topic.lastSegment().leaderNode();
-        return leader == node.self().nodeId()
-                || (!node.liveNodes().get().contains(leader) && node.isFirstLive());
     }
 
     private Plan planFor(TopicMetadata topic) {

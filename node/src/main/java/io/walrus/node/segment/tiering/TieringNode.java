@@ -56,6 +56,14 @@ public record TieringNode(
                         .stream().min(Integer::compare).orElse(0);
     }
 
+    /**
+     * Returns whether this node leads the partition, or stands in for a leader that is not live.
+     */
+    boolean isResponsibleFor(TopicMetadata topic) {
+        int leader = topic.lastSegment().leaderNode();
+        return leader == self.nodeId() || (!liveNodes.get().contains(leader) && isFirstLive());
+    }
+
     <T> CompletionStage<T> call(RemoteStore.Call<T> call) {
         return store.remote().call(Lane.BACKGROUND, call);
     }

@@ -15,6 +15,7 @@ public final class TieringWork {
     private final Uploads uploads;
     private final Uploader uploader;
     private final LocalRetention retention;
+    private final MissingObjects missing;
     private final GarbageDeletion garbage;
     private volatile boolean hasStore;
 
@@ -23,6 +24,7 @@ public final class TieringWork {
         this.uploads = new Uploads(node);
         this.uploader = new Uploader(node, uploads, transfers);
         this.retention = new LocalRetention(node, transfers);
+        this.missing = new MissingObjects(node, transfers);
         this.garbage = new GarbageDeletion(node);
     }
 
@@ -31,7 +33,12 @@ public final class TieringWork {
     }
 
     public List<Ticker> tickers() {
-        return List.of(uploads.ticker(), uploader.ticker(), retention.ticker(), garbage.ticker());
+        return List.of(
+                uploads.ticker(),
+                uploader.ticker(),
+                retention.ticker(),
+                missing.ticker(),
+                garbage.ticker());
     }
 
     /** Takes one change at a time. */
@@ -49,6 +56,7 @@ public final class TieringWork {
         for (String name : change.topics().filter(some -> hasStore).orElseGet(all::keySet)) {
             uploader.onChange(view, name);
             retention.onChange(view, name);
+            missing.onChange(view, name);
         }
         hasStore = true;
     }

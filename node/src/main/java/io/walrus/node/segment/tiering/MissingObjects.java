@@ -1,0 +1,158 @@
+package io.walrus.node.segment.tiering;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TieringCommand;
+import io.walrus.node.storage.remote.Manifest;
+import io.walrus.node.task.Retry;
+import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Ticker;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Checks the objects that are marked as missing again, and records those that are back, even if
+ * their segments were given up. It also records when a manifest itself is bad, which lets an
+ * operator give up its segment. A partition's leader does this, one object at a time.
+ *
+ * <p>Any thread may call; nothing blocks. Only the rounds use {@link #checks}.
+ */
+final class MissingObjects {
+    private static final System.Logger LOG = System.getLogger(MissingObjects.class.getName());
+    private static final long PAUSE_MILLIS_MIN = 1_000;
+
+    /** Each check of a damaged object reads all of it. */
+    private static final long PAUSE_MILLIS_MAX = 600_000;
+
+    private record Check(SegmentMetadata row, long dueMillis, long pauseMillis) {}
+
+    private final TieringNode node;
+    private final Transfers transfers;
+    private final PartitionTurns turns;
+    private final Retry retry;
+    private final SerialTask rounds = new SerialTask(this::checkNext);
+
+    /** By partition and key. */
+    private final Map<String, Map<String, Check>> checks = new HashMap<>();
+
+    MissingObjects(TieringNode node, Transfers transfers) {
+        this.node = node;
+        this.transfers = transfers;
+        this.turns = new PartitionTurns(node, rounds::request);
+        this.retry = new Retry(node.scheduler(), PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX);
+    }
+
+    Ticker ticker() {
+        return turns.ticker();
+    }
+
+    void onChange(ClusterMetadata view, String partition) {
+        if (!missingIn(view, partition).isEmpty()) {
+            turns.after(partition, 0);
+        }
+    }
+
+    private List<SegmentMetadata> missingIn(ClusterMetadata view, String partition) {
+        return view.topic(partition).filter(node::isResponsibleFor).stream()
+                .flatMap(topic -> topic.segments().stream())
+                .filter(row -> row.remote().isPresent() && !row.isUploaded())
+                .toList();
+    }
+
+    private CompletionStage<?> checkNext() {
+        String partition = transfers.isStopped() ? null : turns.next().orElse(null);
+        if (partition == null) {
+            return CompletableFuture.completedStage(null);
+        }
+        rounds.request();
+        Map<String, Check> pending = refresh(partition);
+        Check first =
+                pending.values().stream()
+                        .min(Comparator.comparingLong(Check::dueMillis))
+                        .orElse(null);
+        long now = node.monotonicMillis();
+        if (first == null || first.dueMillis() > now) {
+            turns.after(partition, first == null ? PartitionTurns.NEVER : first.dueMillis() - now);
+            return CompletableFuture.completedStage(null);
+        }
+        SegmentMetadata row = first.row();
+        // An outage decides nothing, and health already reports it.
+        return check(new SegmentId(partition, row.number()), row)
+                .whenComplete(
+                        (done, failure) -> {
+                            pending.put(row.remote().orElseThrow().key(), postponed(first));
+                            turns.after(partition, 0);
+                        });
+    }
+
+    private Check postponed(Check check) {
+        return new Check(
+                check.row(),
+                node.monotonicMillis() + check.pauseMillis(),
+                retry.after(check.pauseMillis()));
+    }
+
+    /** A segment that has changed is due at once. */
+    private Map<String, Check> refresh(String partition) {
+        Map<String, Check> known = checks.getOrDefault(partition, Map.of());
+        var pending = new HashMap<String, Check>();
+        for (SegmentMetadata row : missingIn(node.view(), partition)) {
+            String key = row.remote().orElseThrow().key();
+            Check check = known.get(key);
+            pending.put(
+                    key,
+                    check != null && check.row().equals(row)
+                            ? check
+                            : new Check(row, node.monotonicMillis(), PAUSE_MILLIS_MIN));
+        }
+        checks.compute(partition, (same, old) -> pending.isEmpty() ? null : pending);
+        return pending;
+    }
+
+    private CompletionStage<Void> check(SegmentId id, SegmentMetadata row) {
+        RemoteCopy copy = row.remote().orElseThrow();
+        CompletionStage<Boolean> checked =
+                copy.isManifest()
+                        ? isManifestIntact(copy)
+                        : transfers.isIntact(copy, row.count().orElseThrow(), true);
+        return checked.thenCompose(isIntact -> record(id, copy, isIntact));
+    }
+
+    /** A single mismatch may be a fault of the network, so it is confirmed. */
+    private CompletionStage<Boolean> isManifestIntact(RemoteCopy copy) {
+        Supplier<CompletionStage<Boolean>> attempt =
+                () ->
+                        node.read(copy.key(), 0, copy.tailBytes())
+                                .thenApply(bytes -> Manifest.decode(bytes).isPresent());
+        return attempt.get()
+                .thenCompose(
+                        isIntact ->
+                                isIntact ? CompletableFuture.completedStage(true) : attempt.get());
+    }
+
+    /**
+     * A manifest that was intact all along has a bad piece, and stays marked so that it is
+     * unfolded.
+     */
+    private CompletionStage<Void> record(SegmentId id, RemoteCopy copy, boolean isIntact) {
+        if (!isIntact && copy.awaitsUnfolding()) {
+            return node.apply(new TieringCommand.MarkManifestLost(id, copy.key()));
+        }
+        if (isIntact && !copy.awaitsUnfolding()) {
+            LOG.log(
+                    System.Logger.Level.INFO,
+                    "The object {0} of {1} is readable again",
+                    copy.key(),
+                    id.topic());
+            return node.apply(new TieringCommand.MarkCopy(id, copy.key(), false));
+        }
+        return CompletableFuture.completedStage(null);
+    }
+}
