@@ -63,9 +63,14 @@ public record Tiering(
                 false);
     }
 
+    /** Returns whether a key is from this cluster, and not from one that it replaces. */
+    public boolean isBelowOwner(String key) {
+        return isBelow(owner, key);
+    }
+
     /** Returns whether the cluster may delete a key once it is garbage. */
     public boolean owns(String key) {
-        return isBelow(owner, key)
+        return isBelowOwner(key)
                 || (hasAdopted && formerOwners.stream().anyMatch(former -> isBelow(former, key)));
     }
 
@@ -82,7 +87,7 @@ public record Tiering(
     }
 
     boolean mayWrite(String key) {
-        return isBelow(owner, key) && !uploads.containsKey(key) && !garbage.containsKey(key);
+        return isBelowOwner(key) && !uploads.containsKey(key) && !garbage.containsKey(key);
     }
 
     private static boolean isBelow(String owner, String key) {

@@ -86,7 +86,7 @@ public record RecoveryPlan(
                 last.tiering()
                         .map(old -> old.inheritedBy(ownerAfter(old, newClusterId), adoptsObjects));
         ClusterMetadata alone =
-                withCopiesReviewed(
+                withUnheldOffloaded(
                         withMembers(
                                 last,
                                 newClusterId,
@@ -107,23 +107,17 @@ public record RecoveryPlan(
         return HexFormat.of().toHexDigits(hash.getLeastSignificantBits());
     }
 
-    /**
-     * Offloads the uploaded segments that the survivor lacks. The objects of the others count as
-     * missing until they are verified again, so that their last replica stays: the former cluster
-     * may have deleted them without the survivor's knowledge.
-     */
-    private static ClusterMetadata withCopiesReviewed(ClusterMetadata alone) {
+    /** Offloads the uploaded segments that the survivor lacks. */
+    private static ClusterMetadata withUnheldOffloaded(ClusterMetadata alone) {
         ClusterMetadata state = alone;
         for (TopicMetadata topic : alone.topics().values()) {
             for (SegmentMetadata segment : topic.segments()) {
-                if (segment.isUploaded() && !segment.isOffloaded()) {
+                if (segment.isUploaded()
+                        && !segment.isOffloaded()
+                        && segment.holders(alone).isEmpty()) {
                     var id = new SegmentId(topic.name(), segment.number());
                     String key = segment.remote().orElseThrow().key();
-                    TieringCommand change =
-                            segment.holders(alone).isEmpty()
-                                    ? new TieringCommand.Offload(id, key)
-                                    : new TieringCommand.MarkCopy(id, key, true);
-                    state = state.apply(change).next();
+                    state = state.apply(new TieringCommand.Offload(id, key)).next();
                 }
             }
         }

@@ -134,12 +134,12 @@ public final class StoreRegistration {
         Tiering tiering = view.tiering().orElseThrow();
         return !tiering.owner().equals(seenOwner)
                 && isRegistrar(view)
-                && copiesOf(view).noneMatch(tiering::owns)
+                && copiesOf(view).noneMatch(tiering::isBelowOwner)
                 && tiering.garbage().entrySet().stream()
                         .noneMatch(
                                 entry ->
                                         entry.getValue() != Tiering.Garbage.ABANDONED
-                                                && tiering.owns(entry.getKey()));
+                                                && tiering.isBelowOwner(entry.getKey()));
     }
 
     /** A recovered cluster recognizes the store by the marker of the cluster that it replaces. */
