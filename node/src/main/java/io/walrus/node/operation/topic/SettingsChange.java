@@ -9,7 +9,9 @@ import static io.walrus.metadata.TopicSettings.COMPACTION_LAG_MILLIS_MIN;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.Outcome;
 import io.walrus.metadata.PartitionCommand.ChangeSettings;
+import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
@@ -176,6 +178,11 @@ public final class SettingsChange {
             return hasSameRule ? List.of() : List.of(setting(topic, rule));
         }
         MetadataCommand settings = storing(topic, stored);
+        // The rule may change first, and must stay as it is if the settings are refused.
+        if (view.refusalOf(settings).orElse(null) instanceof Outcome.Refused refused
+                && refused.code() == RefusalCode.WRONG_STATE) {
+            throw new IllegalArgumentException(refused.message());
+        }
         if (hasSameRule) {
             return List.of(settings);
         }

@@ -126,6 +126,8 @@ public final class TopicSizes {
         for (SegmentMetadata segment : topic.segments()) {
             if (segment.isSealedEmpty() || segment.isUnused() || segment.isGivenUp()) {
                 here.put(segment.number(), Usage.Size.NONE);
+            } else if (segment.isOffloaded()) {
+                here.put(segment.number(), new Usage.Size(segment.size().orElseThrow().bytes(), 0));
             } else if (segment.isAt(self.nodeId(), self.storeId())) {
                 long stored = storedBytes(topic, segment.number());
                 long bytes =

@@ -57,6 +57,17 @@ final class DeletionQueueTest {
     }
 
     @Test
+    void segmentThatIsNeededAgainBeforeItsTurnStays() {
+        queue.add(OLD.segment(1));
+        queue.add(OLD.segment(2));
+
+        queue.unless(OLD.segment(2)::equals);
+        advance(0);
+
+        assertThat(open.store().segments()).contains(OLD.segment(2)).doesNotContain(OLD.segment(1));
+    }
+
+    @Test
     void appendsGetAPauseAfterEachBatch() {
         append(BUSY);
         deleteAll();
