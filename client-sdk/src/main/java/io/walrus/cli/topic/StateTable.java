@@ -149,8 +149,7 @@ final class StateTable {
                 state.replicas().getOrDefault(segment, List.of()).stream()
                         .map(String::valueOf)
                         .collect(Collectors.joining(","));
-        String none = state.offloadedSegments().contains(segment) ? "-" : null;
-        row.add(nodes.isEmpty() ? none : nodes);
+        row.add(nodes.isEmpty() ? null : nodes);
         row.add(state.missingReplicas().getOrDefault(segment, 0));
     }
 

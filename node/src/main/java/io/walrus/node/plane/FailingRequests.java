@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,11 +139,18 @@ public final class FailingRequests {
 
     /** Returns one failure for each partition on which requests are stuck, sorted by name. */
     public List<TopicFailure> stuck() {
+        return stuck(topic -> false);
+    }
+
+    /** Likewise, but counts only the appends of partitions whose reads fail for a known reason. */
+    public List<TopicFailure> stuck(Predicate<String> isUnreadable) {
         forgetEnded(clockNanos.getAsLong());
         Map<String, TopicFailure> byTopic = new TreeMap<>();
         streaks.forEach(
                 (key, streak) -> {
-                    if (streak.lastNanos() - streak.sinceNanos() >= STUCK_NANOS) {
+                    if (streak.lastNanos() - streak.sinceNanos() >= STUCK_NANOS
+                            && (key.operation().equals(APPEND)
+                                    || !isUnreadable.test(key.topic()))) {
                         String cause =
                                 "%s on %s: %s"
                                         .formatted(key.operation(), key.topic(), streak.cause());

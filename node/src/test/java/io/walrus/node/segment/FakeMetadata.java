@@ -37,6 +37,13 @@ public final class FakeMetadata implements MetadataService {
     private volatile ClusterMetadata view = state;
     private Way way = Way.GOOD;
 
+    public FakeMetadata() {}
+
+    public FakeMetadata(ClusterMetadata initial) {
+        state = initial;
+        view = initial;
+    }
+
     public void way(Way next) {
         way = next;
     }

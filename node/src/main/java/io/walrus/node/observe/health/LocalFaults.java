@@ -35,13 +35,10 @@ public final class LocalFaults {
         Optional<String> storeProblem = store.remote().problem();
         storeProblem.ifPresent(
                 why -> faults.add(HealthReason.of(HealthCode.OBJECT_STORE_UNUSABLE, node, why)));
-        add(
-                faults,
-                HealthCode.REQUESTS_FAILING,
-                node,
-                plane.failingRequests().stuck().stream()
-                        .filter(one -> storeProblem.isEmpty() || !isOffloaded(view, one.topic()))
-                        .toList());
+        List<TopicFailure> stuck =
+                plane.failingRequests()
+                        .stuck(topic -> storeProblem.isPresent() && isOffloaded(view, topic));
+        add(faults, HealthCode.REQUESTS_FAILING, node, stuck);
         add(faults, HealthCode.COMPACTION_STALLED, node, named(plane.cleaner().stuck()));
         return faults;
     }

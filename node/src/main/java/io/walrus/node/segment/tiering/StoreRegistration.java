@@ -51,9 +51,6 @@ public final class StoreRegistration {
     /** The state that the latest check began with, which is empty without a store. */
     private volatile List<?> checked = List.of();
 
-    /** A marker that disappears after this node has seen it is never created again. */
-    private volatile String seenOwner = "";
-
     private volatile String announcedLocation = "";
 
     public StoreRegistration(
@@ -106,13 +103,11 @@ public final class StoreRegistration {
                     .thenCompose(reached -> currentView())
                     .thenCompose(current -> record(current, location, owner));
         }
-        Tiering tiering = view.tiering().orElseThrow();
         CompletionStage<?> marked =
                 mayMark(view)
                         ? currentView().thenCompose(this::mark).handle((done, failure) -> true)
                         : CompletableFuture.completedStage(true);
-        return marked.thenCompose(tried -> remote.probe())
-                .thenRun(() -> seenOwner = tiering.owner());
+        return marked.thenCompose(tried -> remote.probe());
     }
 
     private boolean mayRecord(ClusterMetadata view) {
@@ -129,10 +124,13 @@ public final class StoreRegistration {
                 : CompletableFuture.completedStage(null);
     }
 
-    /** An upload may be recorded before the marker exists, but it cannot have written anything. */
+    /**
+     * A marker that this node has seen is never created again. An upload may be recorded before the
+     * marker exists, but it cannot have written anything.
+     */
     private boolean mayMark(ClusterMetadata view) {
         Tiering tiering = view.tiering().orElseThrow();
-        return !tiering.owner().equals(seenOwner)
+        return !remote.hasSeenMarker(tiering.owner())
                 && isRegistrar(view)
                 && copiesOf(view).noneMatch(tiering::isBelowOwner)
                 && tiering.garbage().entrySet().stream()
@@ -147,7 +145,6 @@ public final class StoreRegistration {
         Tiering tiering = view.tiering().orElseThrow();
         return mayMark(view)
                 ? remote.mark(tiering, copiesOf(view).findFirst().map(key -> key.split("/", 2)[0]))
-                        .thenRun(() -> seenOwner = tiering.owner())
                 : CompletableFuture.completedStage(null);
     }
 

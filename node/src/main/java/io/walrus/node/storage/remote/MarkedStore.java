@@ -33,6 +33,7 @@ final class MarkedStore implements ObjectStore {
 
     void requireMarker() throws IOException {
         watch.request(Access.READ, this::readMarker);
+        watch.saw(marker);
     }
 
     private byte[] readMarker() throws IOException {

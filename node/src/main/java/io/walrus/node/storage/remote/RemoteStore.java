@@ -142,6 +142,10 @@ public final class RemoteStore {
                 });
     }
 
+    public boolean hasSeenMarker(String owner) {
+        return watch.hasSeen(markerOf(owner));
+    }
+
     /** Brings {@link #problem} up to date. It does not queue behind uploads. */
     public CompletionStage<?> probe() {
         return submit(

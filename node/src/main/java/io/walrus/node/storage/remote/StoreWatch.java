@@ -37,6 +37,7 @@ final class StoreWatch {
     private Runnable onFault = () -> {};
     private long requests;
     private long errors;
+    private String seenMarker = "";
 
     synchronized void start(LongSupplier clock, Runnable listener) {
         clockNanos = clock;
@@ -110,6 +111,14 @@ final class StoreWatch {
 
     synchronized void forget(Access access) {
         faults.remove(access);
+    }
+
+    synchronized void saw(String marker) {
+        seenMarker = marker;
+    }
+
+    synchronized boolean hasSeen(String marker) {
+        return seenMarker.equals(marker);
     }
 
     synchronized long requests() {

@@ -76,6 +76,7 @@ const TABS = new Map([
 export function topicPage(name) {
   const warnings = el('div', {id: 'topic-problems', role: 'status'});
   const figures = el('ul', {className: 'tiles', id: 'figures'});
+  const tiers = el('ul', {className: 'tiles', id: 'tiers', hidden: true});
   const tabs = el('nav', {className: 'tabs', 'aria-label': 'Parts of this topic'});
   const body = el('div');
   let topic = null;
@@ -88,15 +89,17 @@ export function topicPage(name) {
     fill(warnings, topic.problemCount > 0 && el('div', {className: 'totals'}, problems(topic)));
     tabs.hidden = body.hidden = false;
     fill(figures, tiles([[total(topic, 'entries'), topic.entries === 1 && topic.complete ? 'entry' : 'entries'],
-      ...(topic.bytes > 0 ? [[bytes(topic.storedBytes), topic.storedBytes < topic.bytes ? `stored, of ${bytes(topic.bytes)}` : 'stored']] : []), [count(topic.partitions), topic.partitions === 1 ? 'partition' : 'partitions'],
+      ...(topic.bytes > 0 ? [[bytes(topic.storedBytes), topic.storedBytes < topic.bytes ? `stored${topic.tiers ? ' locally' : ''}, of ${bytes(topic.bytes)}` : 'stored']] : []), [count(topic.partitions), topic.partitions === 1 ? 'partition' : 'partitions'],
       [count(topic.segmentCount), topic.segmentCount === 1 ? 'segment' : 'segments'], [count(topic.replicas), topic.replicas === 1 ? 'replica per segment' : 'replicas per segment'],
-      ...(topic.missingReplicas > 0 ? [[missing(topic), topic.missingReplicas === 1 ? 'missing replica' : 'missing replicas']] : []), [topic.isCompacted ? 'compacted' : retention(topic.retention), 'retention'],
-      ...tierTiles(topic.tiers)]));
+      ...(topic.missingReplicas > 0 ? [[missing(topic), topic.missingReplicas === 1 ? 'missing replica' : 'missing replicas']] : []), [topic.isCompacted ? 'compacted' : retention(topic.retention), 'retention']]));
+    fill(tiers, tiles(tierTiles(topic.tiers)));
+    tiers.hidden = !topic.tiers;
     if (view) view.onTopic?.(topic); else showTab();
   }, error => {
     const isGone = error.status === 404;
     tabs.hidden = body.hidden = isGone;
     if (isGone) fill(figures);
+    tiers.hidden ||= isGone;
     fill(warnings, failure(error, topic !== null && !isGone));
   }, REFRESH_MILLIS);
 
@@ -114,7 +117,7 @@ export function topicPage(name) {
   }
 
   return {
-    element: el('div', {}, heading('Topics', '/topics', name), actions.element, warnings, figures, tabs, body),
+    element: el('div', {}, heading('Topics', '/topics', name), actions.element, warnings, figures, tiers, tabs, body),
     update() { if (topic) showTab(); else poller.restart(); },
     stop() { actions.stop(); poller.stop(); view?.stop(); },
   };

@@ -6,10 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.walrus.internal.store.StoreException;
 import io.walrus.node.NodeFixture;
+import io.walrus.node.NodeOptions;
 import io.walrus.node.storage.remote.RemoteStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,6 +42,37 @@ class ObjectStoreOptionTest {
             Files.move(dir.resolve("unmounted"), store);
             await().until(() -> remote.problem().isEmpty());
         }
+    }
+
+    @Test
+    void locationWithCredentialsIsRefusedWithoutShowingThem() {
+        assertThatThrownBy(
+                        () ->
+                                NodeOptions.fromJson(
+                                        "{\"objectStore\": \"s3://key:madeup@bucket/a\"}"))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageNotContaining("madeup");
+    }
+
+    @Test
+    void nodeStopsWhileRequestsHang(@TempDir Path dir) {
+        var answer = new CompletableFuture<Boolean>();
+        var calls = new ArrayList<CompletionStage<Boolean>>();
+        try (var fixture =
+                NodeFixture.start(
+                        dir.resolve("node"),
+                        draft -> draft.objectStore = dir.resolve("store").toString())) {
+            RemoteStore remote = NodeFixture.remoteOf(fixture.node());
+            await().until(() -> isNotFound(remote));
+            for (int i = 0; i < 10; i++) {
+                calls.add(remote.call(RemoteStore.Lane.BACKGROUND, objects -> answer.join()));
+            }
+            assertThat(isNotFound(remote)).isTrue();
+        } finally {
+            answer.complete(true);
+        }
+
+        assertThat(calls.get(9)).isCompletedExceptionally();
     }
 
     private static boolean isNotFound(RemoteStore remote) {
