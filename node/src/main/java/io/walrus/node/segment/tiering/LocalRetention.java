@@ -1,6 +1,7 @@
 package io.walrus.node.segment.tiering;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
@@ -183,13 +184,7 @@ final class LocalRetention {
                     .apply(view.topic(partition).orElseThrow())
                     .thenApply(isSaved -> isInCheckpoint(partition, row) ? 0 : RETRY_MILLIS);
         }
-        return isIntact(row)
-                .thenCompose(
-                        isIntact ->
-                                isIntact ? offload(partition, row) : markMissing(partition, row))
-                .thenRun(pause::succeeded)
-                .thenRun(failures::succeeded)
-                .thenApply(done -> 0L);
+        return isIntact(row).thenCompose(isIntact -> decide(partition, row, isIntact));
     }
 
     /** Otherwise the next idempotent append would have to read the producers from the store. */
@@ -215,33 +210,32 @@ final class LocalRetention {
                                         : transfers.isIntact(copy, count, true));
     }
 
-    /** The settings may have changed while the object was being read. */
-    private CompletionStage<Void> offload(String partition, SegmentMetadata row) {
-        boolean isStillDue =
-                planFor(node.view(), partition)
-                        .due()
-                        .flatMap(SegmentMetadata::remote)
-                        .equals(row.remote());
-        return isStillDue
-                ? node.apply(
-                        new TieringCommand.Offload(
-                                new SegmentId(partition, row.number()),
-                                row.remote().orElseThrow().key()))
-                : CompletableFuture.completedStage(null);
-    }
-
-    private CompletionStage<Void> markMissing(String partition, SegmentMetadata row) {
+    /** The segment or the settings may have changed while the object was being read. */
+    private CompletionStage<Long> decide(String partition, SegmentMetadata row, boolean isIntact) {
+        pause.succeeded();
+        failures.succeeded();
+        if (!planFor(node.view(), partition)
+                .due()
+                .flatMap(SegmentMetadata::remote)
+                .equals(row.remote())) {
+            return CompletableFuture.completedStage(0L);
+        }
+        var id = new SegmentId(partition, row.number());
         String key = row.remote().orElseThrow().key();
-        return node.apply(
-                        new TieringCommand.MarkCopy(
-                                new SegmentId(partition, row.number()), key, true))
-                .thenRun(
-                        () ->
-                                LOG.log(
-                                        System.Logger.Level.WARNING,
-                                        "the object {0} of {1} is missing or damaged, and will be uploaded again",
-                                        key,
-                                        partition));
+        if (!isIntact) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "the object {0} of {1} is missing or damaged, and will be uploaded again",
+                    key,
+                    partition);
+        }
+        MetadataCommand command =
+                isIntact
+                        ? new TieringCommand.Offload(id, key)
+                        : new TieringCommand.MarkCopy(id, key, true);
+        return node.metadata()
+                .propose(command)
+                .thenApply(outcome -> outcome.isApplied() ? 0 : RETRY_MILLIS);
     }
 
     private long failed(String partition, Throwable failure) {

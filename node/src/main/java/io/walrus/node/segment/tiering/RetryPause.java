@@ -33,6 +33,10 @@ final class RetryPause {
         return pauseMillis > 0;
     }
 
+    synchronized long endMillis() {
+        return endMillis;
+    }
+
     synchronized long remainingMillis() {
         return Math.max(0, endMillis - node.monotonicMillis());
     }

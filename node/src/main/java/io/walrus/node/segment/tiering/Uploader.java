@@ -12,6 +12,7 @@ import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -143,8 +144,16 @@ final class Uploader {
             return true;
         }
         waiting.put(partition, candidates);
+        // After a failure the segments take turns too, so that one cannot block the later ones.
+        boolean isFailing = uploads.pause().isFailing();
         Optional<Candidate> due =
-                candidates.values().stream().filter(one -> isDue(view, one)).findFirst();
+                candidates.values().stream()
+                        .filter(one -> isDue(view, one))
+                        .min(
+                                Comparator.comparingLong(
+                                                (Candidate one) ->
+                                                        isFailing ? one.pause().endMillis() : 0)
+                                        .thenComparingInt(one -> one.segment().number()));
         turns.after(partition, due.isPresent() ? 0 : POLL_MILLIS);
         return due.isEmpty() || tryStart(view.topic(partition).orElseThrow(), due.get());
     }

@@ -59,6 +59,7 @@ import java.util.concurrent.TimeUnit;
 final class TieredNodes implements AutoCloseable {
 
     static final String TOPIC = "orders";
+    static final long START_MILLIS = 1_700_000_000_000L;
 
     /** Runs before each request of a node: a read, a commit or a deletion. */
     interface Fault {
@@ -84,6 +85,7 @@ final class TieredNodes implements AutoCloseable {
     private long appendedBytes;
 
     TieredNodes(Path dir, int count) throws IOException {
+        timers.advance(START_MILLIS);
         objects = new DirectoryStore(dir.resolve("objects"));
         objects.create(RemoteStore.markerOf("own"), new byte[1]);
         apply(new MetadataCommand.FoundCluster("cluster", 1, 1));

@@ -84,6 +84,26 @@ final class UploaderTest {
     }
 
     @Test
+    void segmentThatKeepsFailingDoesNotBlockLaterOnes() {
+        nodes.fault =
+                (node, request) ->
+                        failIf(
+                                request.equals("commit")
+                                        && nodes.tiering().uploads().values().stream()
+                                                .anyMatch(
+                                                        upload ->
+                                                                upload.nodeId() == node
+                                                                        && upload.segment().number()
+                                                                                == 1));
+        nodes.seal(TOPIC);
+        nodes.runFor(60_000);
+        nodes.seal(TOPIC);
+        nodes.runFor(30_000);
+
+        assertThat(nodes.row(2).isUploaded()).isTrue();
+    }
+
+    @Test
     void outageAddsOneKeyForEachNode() throws IOException {
         nodes.fault = (node, request) -> failIf(true);
         nodes.seal(TOPIC);

@@ -1,0 +1,126 @@
+package io.walrus.node.segment.tiering;
+
+import static io.walrus.node.segment.tiering.TieredNodes.TOPIC;
+import static io.walrus.node.segment.tiering.TieredNodes.get;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.metadata.FoldCommand;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.Tiering;
+import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.remote.Manifest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class GarbageDeletionTest {
+
+    private TieredNodes nodes;
+
+    @BeforeEach
+    void start(@TempDir Path dir) throws IOException {
+        nodes = new TieredNodes(dir, 2);
+    }
+
+    @AfterEach
+    void stop() {
+        nodes.close();
+    }
+
+    @Test
+    void onlyRecordedGarbageIsDeletedOnceAfterItsDelay() throws IOException {
+        nodes.objects.create("own/unrecorded", new byte[1]);
+        StoredSegment segment = nodes.seal(TOPIC);
+        nodes.apply(
+                new TieringCommand.BeginUpload(
+                        "own/abandoned",
+                        new Tiering.Upload(2, 1, segment.id(), segment.topic().id(), 0)));
+        nodes.objects.create("own/abandoned", new byte[1]);
+        nodes.runFor(5_000);
+        deleteTopic();
+
+        nodes.runFor(GarbageDeletion.EXPIRED_MILLIS);
+        assertThat(nodes.keys()).hasSize(3);
+        nodes.runFor(10_000);
+        assertThat(nodes.keys()).containsExactly("own/abandoned", "own/unrecorded");
+        nodes.runFor(GarbageDeletion.ABANDONED_MILLIS);
+        assertThat(nodes.keys()).containsExactly("own/unrecorded");
+        assertThat(nodes.requests).filteredOn("delete"::equals).hasSize(2);
+        assertThat(nodes.tiering().garbage()).isEmpty();
+    }
+
+    @Test
+    void anotherNodeFinishesTheDeletionOfAManifest() throws IOException {
+        expireManifestOf("own/a", "own/b");
+        nodes.fault =
+                (node, request) -> {
+                    if (node == 1 && nodes.keys().size() < 3) {
+                        throw new IOException("the store is down");
+                    }
+                };
+        nodes.runFor(100_000);
+        assertThat(nodes.keys()).hasSize(2).doesNotContain("own/a");
+
+        nodes.runFor(600_000);
+        assertThat(nodes.keys()).isEmpty();
+        assertThat(nodes.tiering().garbage()).isEmpty();
+    }
+
+    @Test
+    void foreignPieceKeepsItsManifestWithoutFurtherWork() throws IOException {
+        expireManifestOf("other/a", "own/b");
+        nodes.runFor(1_000_000);
+        nodes.sweep();
+
+        assertThat(nodes.keys())
+                .containsExactly("other/a", nodes.tiering().garbage().keySet().iterator().next());
+        assertThat(nodes.hasTimers()).isFalse();
+    }
+
+    /** Folds a segment into a manifest that also lists these keys, and deletes its topic. */
+    private void expireManifestOf(String... keys) throws IOException {
+        nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_MILLIS, "0");
+        StoredSegment segment = nodes.seal(TOPIC);
+        nodes.runFor(3_000);
+        SegmentSize size = nodes.row(1).size().orElseThrow();
+        var pieces = new ArrayList<>(List.of(new Manifest.Piece(1, 0, size, nodes.copy(1))));
+        for (String key : keys) {
+            nodes.objects.create(key, new byte[1]);
+            pieces.add(
+                    new Manifest.Piece(
+                            pieces.size() + 1,
+                            pieces.size(),
+                            size,
+                            RemoteCopy.of(key, 1, 1, 1, 0)));
+        }
+        byte[] bytes = new Manifest(pieces).encode();
+        CompletionStage<Boolean> published =
+                nodes.uploads()
+                        .put(
+                                segment,
+                                bytes,
+                                key ->
+                                        FoldCommand.Fold.of(
+                                                nodes.topic(TOPIC),
+                                                List.of(nodes.row(1)),
+                                                key,
+                                                bytes.length));
+        nodes.runFor(100);
+        assertThat(get(published)).isTrue();
+        deleteTopic();
+    }
+
+    private void deleteTopic() {
+        nodes.apply(new MetadataCommand.DeleteTopic(TOPIC, nodes.topic(TOPIC).id()));
+    }
+}
