@@ -6,7 +6,6 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -41,7 +40,7 @@ final class BackupCheck {
         if (!damaged.isEmpty()) {
             throw failure(damaged);
         }
-        for (Path pack : directory.blocks().packsWithDamagedIndex()) {
+        for (String pack : directory.blocks().packsWithDamagedIndex()) {
             streams.err()
                     .printf(
                             "Warning: the index of %s is damaged, but no entry is affected. Check the disk. The next 'walrus snapshot prune' replaces the file.%n",
@@ -76,7 +75,7 @@ final class BackupCheck {
         BlockStore store = directory.blocks();
         int largest = 0;
         try (var progress = Progress.ofEntries(streams, "verify", BackupBlock.entriesIn(blocks))) {
-            for (BackupBlock block : store.inFileOrder(blocks)) {
+            for (BackupBlock block : store.expectInFileOrder(blocks)) {
                 for (Buffer entry : store.find(block).map(block::decode).orElse(List.of())) {
                     largest = Math.max(largest, entry.length());
                 }

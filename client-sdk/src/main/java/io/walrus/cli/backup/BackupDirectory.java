@@ -1,12 +1,17 @@
 package io.walrus.cli.backup;
 
+import static io.walrus.cli.backup.BackupLocation.MARKER;
+import static io.walrus.cli.backup.BackupLocation.PACKS;
+import static io.walrus.cli.backup.BackupLocation.SNAPSHOTS;
+import static io.walrus.cli.backup.BackupLocation.refused;
+
+import io.walrus.cli.backup.BackupLocation.Use;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
+import io.walrus.internal.store.AtomicFile;
+import io.walrus.internal.store.ObjectStore.Upload;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.OutputStream;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
@@ -17,119 +22,91 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots of a backup directory, locked for as long as this object is open.
+ * The snapshots of a backup in a directory or a bucket. Its lock lasts until the location is
+ * closed.
  *
- * <p>A snapshot is one manifest, which is renamed into place after its blocks are durable and never
- * changes. The single manifest of format 1 counts as a snapshot too. Before the first write, it is
- * copied to the other snapshots and replaced by a marker, which makes earlier releases refuse the
- * directory.
+ * <p>A snapshot is one manifest, which is created after its blocks are durable and never changes.
+ * The single manifest of format 1 counts as a snapshot too. Before the first write, it is copied to
+ * the other snapshots and replaced by a marker, which makes earlier releases refuse the directory.
  */
 final class BackupDirectory implements AutoCloseable {
 
-    private static final String MARKER = "manifest.jsonl";
-    private static final String LOCK = "walrus-backup.lock";
-    private static final String SNAPSHOT_SUFFIX = ".jsonl";
+    private static final int WRITE_BYTES = 64 << 10;
 
-    private final Path dir;
-    private final Path marker;
-    private final Path snapshotsDir;
-    private final @Nullable FileChannel lock;
-    private final NavigableMap<Integer, Path> snapshots = new TreeMap<>();
+    private final BackupLocation location;
+
+    /** The key of each snapshot's manifest. */
+    private final NavigableMap<Integer, String> snapshots = new TreeMap<>();
+
+    /** The contents of the marker, which are empty if it is missing. */
+    private byte[] marker;
+
     private @Nullable BlockStore blocks;
 
-    private BackupDirectory(Path dir, @Nullable FileChannel lock) throws IOException {
-        this.dir = dir;
-        this.marker = dir.resolve(MARKER);
-        this.snapshotsDir = dir.resolve("snapshots");
-        this.lock = lock;
-        snapshots.putAll(BackupFiles.allNumbered(snapshotsDir, SNAPSHOT_SUFFIX));
-        if (Files.exists(marker)) {
-            readMarker();
+    private BackupDirectory(BackupLocation location) throws IOException {
+        this.location = location;
+        location.list(SNAPSHOTS).forEach((number, file) -> snapshots.put(number, file.key()));
+        Optional<byte[]> found = location.find(MARKER);
+        marker = found.orElse(new byte[0]);
+        if (found.isPresent()) {
+            readMarker(marker);
         }
     }
 
     /** A damaged marker hides no snapshot, and the next run replaces it. */
-    private void readMarker() throws IOException {
-        byte[] bytes = Files.readAllBytes(marker);
+    private void readMarker(byte[] bytes) throws IOException {
         if (Arrays.equals(bytes, BackupManifest.marker(BackupManifest.FORMAT))
                 || Arrays.equals(bytes, BackupManifest.marker(BackupManifest.UNCOMPRESSED_FORMAT))
                 || (!snapshots.isEmpty() && !BackupManifest.hasValidChecksum(bytes))) {
             return;
         }
-        parse(0, marker);
+        parse(0, MARKER, bytes);
         if (snapshots.isEmpty()
-                || !Arrays.equals(bytes, Files.readAllBytes(snapshots.lastEntry().getValue()))) {
-            snapshots.put(nextNumber(), marker);
+                || !Arrays.equals(bytes, location.read(snapshots.lastEntry().getValue()))) {
+            snapshots.put(nextNumber(), MARKER);
         }
     }
 
-    /** Opens a directory that is new, empty or used for backups. */
-    static BackupDirectory forWriting(Path dir) throws IOException {
-        if (Files.exists(dir) && !Files.isDirectory(dir)) {
-            throw refused("%s is not a directory", dir);
-        }
-        BackupFiles.createDirectory(dir);
-        List<String> names =
-                BackupFiles.namesIn(dir).stream()
-                        .filter(name -> !name.equals("lost+found"))
-                        .toList();
-        if (!names.isEmpty()
-                && !names.contains(LOCK)
-                && new BackupDirectory(dir, null).snapshots.isEmpty()) {
+    /** Opens a location that is new, empty or used for backups. */
+    static BackupDirectory forWriting(BackupLocation location) throws IOException {
+        Optional<String> foreign = location.foreignFile();
+        if (foreign.isPresent() && new BackupDirectory(location).snapshots.isEmpty()) {
             throw refused(
                     "%s contains %s and is not a backup; choose a new or empty directory",
-                    dir, names.get(0));
+                    location, foreign.get());
         }
-        return locked(dir, BackupFiles.open(dir.resolve(LOCK)), false);
+        return forChanging(location, Use.BACKUP);
     }
 
-    /** Opens a directory that has a snapshot, and excludes every other command that locks it. */
-    static BackupDirectory forPruning(Path dir) throws IOException {
-        forListing(dir).close();
-        return forWriting(dir);
+    /** Opens a backup that has a snapshot, and excludes every other command that locks it. */
+    static BackupDirectory forPruning(BackupLocation location) throws IOException {
+        forListing(location).close();
+        return forChanging(location, Use.PRUNE);
     }
 
-    /** Changes nothing, so the backup may be on read-only storage. */
-    static BackupDirectory forReading(Path dir) throws IOException {
-        BackupDirectory unlocked = forListing(dir);
-        return Files.exists(dir.resolve(LOCK))
-                ? locked(dir, FileChannel.open(dir.resolve(LOCK)), true)
-                : unlocked;
-    }
-
-    /** Takes no lock, so that the snapshots can be listed during a run. */
-    static BackupDirectory forListing(Path dir) throws IOException {
-        if (!Files.isDirectory(dir)) {
-            throw refused(
-                    "%s is not a directory; pass the directory that 'walrus backup' wrote", dir);
-        }
-        // Fails for a directory of another user, which would otherwise seem to be empty.
-        BackupFiles.namesIn(dir);
-        var directory = new BackupDirectory(dir, null);
-        if (directory.snapshots.isEmpty()) {
-            throw refused("%s holds no complete backup; run 'walrus backup' to make one", dir);
-        }
+    private static BackupDirectory forChanging(BackupLocation location, Use use)
+            throws IOException {
+        location.lock(use);
+        // This comes first, because it refuses the files of a later release.
+        var directory = new BackupDirectory(location);
+        location.recover(SNAPSHOTS);
+        location.recover(PACKS);
         return directory;
     }
 
-    private static BackupDirectory locked(Path dir, FileChannel file, boolean isShared)
-            throws IOException {
-        BackupDirectory directory = null;
-        try {
-            if (file.tryLock(0, Long.MAX_VALUE, isShared) != null) {
-                directory = new BackupDirectory(dir, file);
-            }
-        } catch (OverlappingFileLockException inThisProcess) {
-            // Reported below.
-        } finally {
-            if (directory == null) {
-                file.close();
-            }
-        }
-        if (directory == null) {
-            throw refused(
-                    "another backup or restore is using %s, or it is being pruned; wait until that has finished",
-                    dir);
+    /** Works on read-only storage, and with read-only credentials. */
+    static BackupDirectory forReading(BackupLocation location) throws IOException {
+        forListing(location).close();
+        location.lock(Use.READ);
+        return forListing(location);
+    }
+
+    /** Takes no lock, so that the snapshots can be listed during a run. */
+    static BackupDirectory forListing(BackupLocation location) throws IOException {
+        location.checkExists();
+        var directory = new BackupDirectory(location);
+        if (directory.snapshots.isEmpty()) {
+            throw refused("%s holds no complete backup; run 'walrus backup' to make one", location);
         }
         return directory;
     }
@@ -147,7 +124,7 @@ final class BackupDirectory implements AutoCloseable {
      * @throws CliFailure if there is no such snapshot, or its manifest is damaged
      */
     BackupManifest snapshot(int number) throws IOException {
-        return parse(number, fileOf(number));
+        return parse(number, keyOf(number), location.read(keyOf(number)));
     }
 
     /** Returns the newest snapshot that passes the test, and skips those that are damaged. */
@@ -163,38 +140,39 @@ final class BackupDirectory implements AutoCloseable {
 
     /** Returns nothing if the snapshot's manifest is damaged. */
     Optional<BackupManifest> intactSnapshot(int number) throws IOException {
-        Path file = fileOf(number);
-        byte[] bytes = Files.readAllBytes(file);
+        String file = keyOf(number);
+        byte[] bytes = location.read(file);
         return BackupManifest.hasValidChecksum(bytes)
                 ? Optional.of(parse(number, file, bytes))
                 : Optional.empty();
     }
 
-    Path fileOf(int number) {
-        Path file = snapshots.get(number);
+    /** Names a snapshot's manifest for a message, or fails the command if there is none. */
+    String fileOf(int number) {
+        return location.nameOf(keyOf(number));
+    }
+
+    private String keyOf(int number) {
+        String file = snapshots.get(number);
         if (file == null) {
             throw refused(
                     "%s has no snapshot %d; list them with 'walrus snapshot list %s'",
-                    dir, number, dir);
+                    location, number, location);
         }
         return file;
     }
 
-    private static BackupManifest parse(int number, Path file) throws IOException {
-        return parse(number, file, Files.readAllBytes(file));
-    }
-
-    private static BackupManifest parse(int number, Path file, byte[] bytes) {
+    private BackupManifest parse(int number, String file, byte[] bytes) {
         try {
             return BackupManifest.read(number, bytes);
         } catch (IllegalArgumentException unusable) {
-            throw refused("%s %s", file, String.valueOf(unusable.getMessage()));
+            throw refused("%s %s", location.nameOf(file), String.valueOf(unusable.getMessage()));
         }
     }
 
     BlockStore blocks() throws IOException {
         if (blocks == null) {
-            blocks = new BlockStore(dir);
+            blocks = new BlockStore(location);
         }
         return blocks;
     }
@@ -212,21 +190,47 @@ final class BackupDirectory implements AutoCloseable {
 
     /** The newest snapshot shows the format too, in case the marker is damaged or missing. */
     private int format() throws IOException {
-        return (Files.exists(marker) && BackupManifest.hasNewestFormat(marker))
+        return BackupManifest.hasNewestFormat(marker)
                         || (!snapshots.isEmpty()
-                                && BackupManifest.hasNewestFormat(fileOf(snapshots.lastKey())))
+                                && BackupManifest.hasNewestFormat(
+                                        location.read(keyOf(snapshots.lastKey()))))
                 ? BackupManifest.FORMAT
                 : BackupManifest.UNCOMPRESSED_FORMAT;
     }
 
-    /** Makes the blocks durable, and then adds the snapshot in one step. */
+    /**
+     * Makes the blocks durable, and then adds the snapshot in one step. After a failure it may
+     * exist, so its blocks must stay.
+     */
     void add(BackupManifest manifest) throws IOException {
         blocks().flush();
         int format = format();
         useFormat(format);
-        Path file = BackupFiles.numbered(snapshotsDir, manifest.number(), SNAPSHOT_SUFFIX);
-        BackupFiles.write(file, out -> manifest.write(out, format));
-        snapshots.put(manifest.number(), file);
+        create(manifest.number(), out -> manifest.write(out, format));
+    }
+
+    private void create(int number, AtomicFile.Contents manifest) throws IOException {
+        try (Upload upload = location.create(SNAPSHOTS.key(number))) {
+            var out = new BufferedOutputStream(streamTo(upload), WRITE_BYTES);
+            manifest.write(out);
+            out.flush();
+            upload.commit();
+        }
+        snapshots.put(number, SNAPSHOTS.key(number));
+    }
+
+    private static OutputStream streamTo(Upload upload) {
+        return new OutputStream() {
+            @Override
+            public void write(int one) throws IOException {
+                upload.write(new byte[] {(byte) one});
+            }
+
+            @Override
+            public void write(byte[] bytes, int from, int length) throws IOException {
+                upload.write(Arrays.copyOfRange(bytes, from, from + length));
+            }
+        };
     }
 
     /**
@@ -236,47 +240,33 @@ final class BackupDirectory implements AutoCloseable {
     void delete(List<Integer> numbers) throws IOException {
         useFormat(format());
         for (int number : numbers) {
-            Files.delete(fileOf(number));
+            location.delete(keyOf(number));
             snapshots.remove(number);
         }
-        // An earlier command may have crashed before its sync.
-        BackupFiles.sync(snapshotsDir);
     }
 
     private void useFormat(int format) throws IOException {
-        BackupFiles.createDirectory(snapshotsDir);
-        byte[] found = Files.exists(marker) ? Files.readAllBytes(marker) : new byte[0];
-        if (Arrays.equals(found, BackupManifest.marker(format))) {
+        byte[] wanted = BackupManifest.marker(format);
+        if (Arrays.equals(marker, wanted)) {
             return;
         }
-        if (snapshots.containsValue(marker)) {
-            Path copy = BackupFiles.numbered(snapshotsDir, snapshots.lastKey(), SNAPSHOT_SUFFIX);
-            BackupFiles.write(copy, out -> out.write(found));
-            snapshots.put(snapshots.lastKey(), copy);
+        if (snapshots.containsValue(MARKER)) {
+            create(snapshots.lastKey(), out -> out.write(marker));
         }
-        BackupFiles.restrict(dir);
-        BackupFiles.restrict(dir.resolve(LOCK));
-        for (Path file : BackupFiles.allNumbered(dir, BlockStore.DATA_SUFFIX).values()) {
-            BackupFiles.restrict(file);
-        }
-        BackupFiles.write(marker, out -> out.write(BackupManifest.marker(format)));
-    }
-
-    private static CliFailure refused(String format, Object... arguments) {
-        return new CliFailure(ExitCode.REFUSED, format.formatted(arguments));
+        location.restrict();
+        location.replace(MARKER, wanted);
+        marker = wanted;
     }
 
     @Override
     public String toString() {
-        return dir.toString();
+        return location.toString();
     }
 
     @Override
     public void close() throws IOException {
-        try (lock) {
-            if (blocks != null) {
-                blocks.close();
-            }
+        if (blocks != null) {
+            blocks.close();
         }
     }
 }

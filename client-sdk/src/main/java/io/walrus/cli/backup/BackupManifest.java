@@ -10,11 +10,8 @@ import io.walrus.protocol.Partition;
 import io.walrus.report.ReportJson;
 import io.walrus.text.ByteSize;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -445,11 +442,9 @@ record BackupManifest(
     }
 
     /** Whether a manifest or a marker starts like one of the newest format. */
-    static boolean hasNewestFormat(Path file) throws IOException {
+    static boolean hasNewestFormat(byte[] file) {
         byte[] start = (HEADER_START + FORMAT).getBytes(StandardCharsets.UTF_8);
-        try (InputStream in = Files.newInputStream(file)) {
-            return Arrays.equals(in.readNBytes(start.length), start);
-        }
+        return Arrays.equals(Arrays.copyOf(file, start.length), start);
     }
 
     static boolean hasValidChecksum(byte[] bytes) {

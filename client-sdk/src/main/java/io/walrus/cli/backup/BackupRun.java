@@ -145,7 +145,11 @@ final class BackupRun {
                             List.copyOf(parts.values()),
                             policy);
         } catch (IOException | RuntimeException failure) {
-            store.discard();
+            try {
+                store.discard();
+            } catch (IOException leftToPruning) {
+                failure.addSuppressed(leftToPruning);
+            }
             throw failure;
         }
         directory.add(manifest);

@@ -1,16 +1,18 @@
 package io.walrus.cli.backup;
 
+import static io.walrus.cli.backup.BackupLocation.DATA_FILES;
+import static io.walrus.cli.backup.BackupLocation.PACKS;
+
 import io.vertx.core.buffer.Buffer;
-import io.walrus.cli.output.AtomicFile;
+import io.walrus.cli.CliStreams;
+import io.walrus.cli.backup.BlockReader.Extent;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
+import io.walrus.cli.output.Progress;
+import io.walrus.internal.store.ObjectStore.Item;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -24,7 +26,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The blocks of all snapshots in a directory, found by their content.
+ * The blocks of all snapshots of a backup, found by their content.
  *
  * <p>Blocks share a few large packs, so the number of syncs does not depend on the number of
  * topics. A pack gets its name once it is durable, and never changes afterwards. A block may have
@@ -33,61 +35,51 @@ import org.jspecify.annotations.Nullable;
  */
 final class BlockStore implements AutoCloseable {
 
-    static final String DATA_SUFFIX = ".data";
-    private static final String PACK_SUFFIX = ".pack";
-
     /** Pruning rewrites a file if less than this percentage of it is in use. */
     private static final int USED_PERCENT_MIN = 80;
 
-    private record Location(Path file, long position, int bytes) {
-        static final Comparator<Location> ORDER =
-                Comparator.comparing(Location::file).thenComparingLong(Location::position);
-    }
-
-    private final Path dir;
-    private final Path packs;
-    private final Path unfinished;
+    private final BackupLocation location;
+    private final BlockReader reader;
 
     /** The copies of each block in the packs, newest first. */
-    private final Map<String, List<Location>> index = new HashMap<>();
+    private final Map<String, List<Extent>> index = new HashMap<>();
 
     /** The sizes of the packs and the data files of format 1, when the store was opened. */
-    private final SortedMap<Path, Long> sizes = new TreeMap<>();
+    private final SortedMap<String, Long> sizes = new TreeMap<>();
 
-    private final Set<Path> unindexed = new TreeSet<>();
+    private final Set<String> unindexed = new TreeSet<>();
 
     /** The copies that failed a read, and why. */
-    private final Map<Location, String> damaged = new HashMap<>();
+    private final Map<Extent, String> damaged = new HashMap<>();
 
-    private final List<Path> written = new ArrayList<>();
+    private final List<String> written = new ArrayList<>();
     private @Nullable PackFile current;
     private int lastPack;
     private long addedBytes;
     private boolean compresses;
 
-    BlockStore(Path dir) throws IOException {
-        this.dir = dir;
-        this.packs = dir.resolve("packs");
-        this.unfinished = packs.resolve("unfinished.tmp");
-        for (Path file : BackupFiles.allNumbered(dir, DATA_SUFFIX).values()) {
-            sizes.put(file, Files.size(file));
+    BlockStore(BackupLocation location) throws IOException {
+        this.location = location;
+        this.reader = new BlockReader(location);
+        for (Item file : location.list(DATA_FILES).values()) {
+            sizes.put(file.key(), file.bytes());
         }
-        for (var pack : BackupFiles.allNumbered(packs, PACK_SUFFIX).entrySet()) {
-            Path file = pack.getValue();
+        for (var pack : location.list(PACKS).entrySet()) {
+            String file = pack.getValue().key();
             lastPack = pack.getKey();
-            sizes.put(file, Files.size(file));
-            PackFile.Listing listing = PackFile.list(file);
+            sizes.put(file, pack.getValue().bytes());
+            PackFile.Listing listing = PackFile.list(location, pack.getValue());
             if (!listing.hasIndex()) {
                 unindexed.add(file);
             }
             for (PackFile.Entry entry : listing.entries()) {
-                remember(entry.key(), new Location(file, entry.position(), entry.bytes()));
+                remember(entry.key(), new Extent(file, entry.position(), entry.bytes()));
             }
         }
     }
 
-    private void remember(String key, Location location) {
-        index.computeIfAbsent(key, none -> new ArrayList<>(1)).add(0, location);
+    private void remember(String key, Extent copy) {
+        index.computeIfAbsent(key, none -> new ArrayList<>(1)).add(0, copy);
     }
 
     /** Compresses the blocks that are added from now on. */
@@ -99,8 +91,8 @@ final class BlockStore implements AutoCloseable {
         return compresses;
     }
 
-    synchronized List<Path> packsWithDamagedIndex() {
-        return List.copyOf(unindexed);
+    synchronized List<String> packsWithDamagedIndex() {
+        return unindexed.stream().map(location::nameOf).toList();
     }
 
     /** Whether the block has a copy that is not known to be damaged. It reads nothing. */
@@ -108,28 +100,25 @@ final class BlockStore implements AutoCloseable {
         return !copiesOf(block).isEmpty();
     }
 
-    private synchronized List<Location> copiesOf(BackupBlock block) {
+    private synchronized List<Extent> copiesOf(BackupBlock block) {
         var copies = new ArrayList<>(index.getOrDefault(block.key(), List.of()));
         inDataFile(block)
-                .filter(at -> at.position() + at.bytes() <= sizes.getOrDefault(at.file(), 0L))
+                .filter(at -> at.end() <= sizes.getOrDefault(at.file(), 0L))
                 .ifPresent(copies::add);
         copies.removeIf(damaged::containsKey);
         return copies;
     }
 
-    private Optional<Location> inDataFile(BackupBlock block) {
+    private Optional<Extent> inDataFile(BackupBlock block) {
         return block.file() == 0
                 ? Optional.empty()
                 : Optional.of(
-                        new Location(
-                                BackupFiles.numbered(dir, block.file(), DATA_SUFFIX),
-                                block.position(),
-                                block.bytes()));
+                        new Extent(DATA_FILES.key(block.file()), block.position(), block.bytes()));
     }
 
     /** Returns the bytes of the block, or nothing if it has no intact copy. */
     Optional<byte[]> find(BackupBlock block) throws IOException {
-        for (Location copy : copiesOf(block)) {
+        for (Extent copy : copiesOf(block)) {
             Optional<byte[]> content = read(block, copy);
             if (content.isPresent()) {
                 return content;
@@ -144,39 +133,55 @@ final class BlockStore implements AutoCloseable {
                 find(block).orElseThrow(() -> new CliFailure(ExitCode.REFUSED, problemOf(block))));
     }
 
-    private Optional<byte[]> read(BackupBlock block, Location copy) throws IOException {
-        var stored = new byte[copy.bytes()];
+    private Optional<byte[]> read(BackupBlock block, Extent copy) throws IOException {
+        makeReadable(copy);
         String problem = "has a wrong checksum in";
-        try (RandomAccessFile file = open(copy.file())) {
-            try {
-                file.seek(copy.position());
-                file.readFully(stored);
-                Optional<byte[]> content =
-                        PackFile.expand(stored, block.bytes()).filter(block::matches);
-                if (content.isPresent()) {
-                    return content;
-                }
-            } catch (IOException unreadable) {
-                problem = "has a read error in";
+        try {
+            Optional<byte[]> content = intact(block, reader.read(copy));
+            if (content.isEmpty() && location.isRemote()) {
+                // The bytes may have been changed in transit.
+                content = intact(block, location.read(copy.file(), copy.position(), copy.bytes()));
             }
+            if (content.isPresent()) {
+                return content;
+            }
+        } catch (IOException failure) {
+            if (!location.isDamage(failure)) {
+                throw failure;
+            }
+            problem = "has a read error in";
         }
         synchronized (this) {
             damaged.put(
                     copy,
                     "%s %s the %d bytes at position %d"
-                            .formatted(copy.file(), problem, copy.bytes(), copy.position()));
+                            .formatted(
+                                    location.nameOf(copy.file()),
+                                    problem,
+                                    copy.bytes(),
+                                    copy.position()));
         }
         return Optional.empty();
     }
 
-    private synchronized RandomAccessFile open(Path file) throws IOException {
-        boolean isCurrent = current != null && file.equals(lastPack());
-        return new RandomAccessFile((isCurrent ? unfinished : file).toFile(), "r");
+    private static Optional<byte[]> intact(BackupBlock block, byte[] stored) {
+        return PackFile.expand(stored, block.bytes()).filter(block::matches);
+    }
+
+    /** A pack cannot be read before it is finished. */
+    private synchronized void makeReadable(Extent copy) throws IOException {
+        if (isUnfinished(copy)) {
+            flush();
+        }
+    }
+
+    private synchronized boolean isUnfinished(Extent copy) {
+        return current != null && copy.file().equals(lastPack());
     }
 
     /** Explains why {@link #find} found nothing. */
     synchronized String problemOf(BackupBlock block) {
-        Optional<Location> old = inDataFile(block);
+        Optional<Extent> old = inDataFile(block);
         Optional<String> damage =
                 index.getOrDefault(block.key(), List.of()).stream()
                         .findFirst()
@@ -185,32 +190,48 @@ final class BlockStore implements AutoCloseable {
         if (damage.isPresent()) {
             return damage.get();
         }
-        return old.map(Location::file)
-                .map(
-                        file ->
-                                sizes.containsKey(file)
-                                        ? file + " is truncated to " + sizes.get(file) + " bytes"
-                                        : file + " is missing")
-                .orElse("a file in " + packs + " is missing or truncated");
+        if (old.isEmpty()) {
+            return "a file in " + location.nameOf(PACKS.prefix()) + " is missing or truncated";
+        }
+        Long size = sizes.get(old.get().file());
+        return location.nameOf(old.get().file())
+                + (size == null ? " is missing" : " is truncated to " + size + " bytes");
     }
 
-    /** Sorts blocks so that reading them goes through each file once. */
-    List<BackupBlock> inFileOrder(Collection<BackupBlock> blocks) {
-        var nowhere = new Location(dir, 0, 0);
-        return blocks.stream()
-                .map(
-                        block ->
-                                Map.entry(
-                                        copiesOf(block).stream().findFirst().orElse(nowhere),
-                                        block))
-                .sorted(Map.Entry.comparingByKey(Location.ORDER))
-                .map(Map.Entry::getValue)
-                .toList();
+    /** Returns the copy that a read tries first, or an empty extent if there is none. */
+    Extent extentOf(BackupBlock block) {
+        return copiesOf(block).stream().findFirst().orElse(new Extent("", 0, 0));
     }
 
-    /** Stores a block unless it has an intact copy. It is not durable before {@link #flush}. */
+    /** See {@link BlockReader#windowBytes}. */
+    long windowBytes() {
+        return reader.windowBytes();
+    }
+
+    /** Announces the next reads in their order, so that they need few requests. */
+    void expect(List<BackupBlock> blocks) {
+        reader.expect(blocks.stream().filter(this::has).map(this::extentOf).toList());
+    }
+
+    /** Announces and returns the blocks in an order that goes through each file once. */
+    List<BackupBlock> expectInFileOrder(Collection<BackupBlock> blocks) {
+        List<BackupBlock> sorted =
+                blocks.stream()
+                        .map(block -> Map.entry(extentOf(block), block))
+                        .sorted(Map.Entry.comparingByKey(Extent.ORDER))
+                        .map(Map.Entry::getValue)
+                        .toList();
+        expect(sorted);
+        return sorted;
+    }
+
+    /**
+     * Stores a block unless it has an intact copy. It is not durable before {@link #flush}. Like a
+     * reused block, a copy in a bucket is not read again, which would take a request for each.
+     */
     void add(BackupBlock block, byte[] content) throws IOException {
-        if (find(block).isEmpty()) {
+        boolean isTrusted = location.isRemote() ? has(block) : isUnfinished(extentOf(block));
+        if (!isTrusted && find(block).isEmpty()) {
             append(block, compresses() ? PackFile.compress(content) : content);
         }
     }
@@ -220,17 +241,16 @@ final class BlockStore implements AutoCloseable {
             flush();
         }
         if (current == null) {
-            BackupFiles.createDirectory(packs);
-            current = new PackFile(unfinished);
+            current = new PackFile(location.create(PACKS.key(lastPack + 1)));
             lastPack++;
         }
         String key = block.key();
-        remember(key, new Location(lastPack(), current.append(key, stored), stored.length));
+        remember(key, new Extent(lastPack(), current.append(key, stored), stored.length));
         addedBytes += block.bytes();
     }
 
-    private Path lastPack() {
-        return BackupFiles.numbered(packs, lastPack, PACK_SUFFIX);
+    private String lastPack() {
+        return PACKS.key(lastPack);
     }
 
     /** The size of the added blocks before compression. */
@@ -238,25 +258,25 @@ final class BlockStore implements AutoCloseable {
         return addedBytes;
     }
 
-    /** Makes all blocks durable, including those of a run that crashed just after a rename. */
+    /** Makes all blocks durable. */
     synchronized void flush() throws IOException {
         if (current != null) {
             current.finish();
-            current.close();
-            AtomicFile.rename(unfinished, lastPack());
-            current = null;
             written.add(lastPack());
-        }
-        if (Files.isDirectory(packs)) {
-            BackupFiles.sync(packs);
+            closePack();
         }
     }
 
-    /** Deletes what was added since the store was opened. The store must not be used afterwards. */
+    /**
+     * Deletes what was added since the store was opened. No manifest may have been sent that refers
+     * to it, and the store must not be used afterwards.
+     */
     synchronized void discard() throws IOException {
-        close();
-        for (Path pack : written) {
-            Files.delete(pack);
+        closePack();
+        // An unfinished upload is found by the number of the pack before it.
+        location.recover(PACKS);
+        for (String pack : written) {
+            location.delete(pack);
         }
     }
 
@@ -267,30 +287,25 @@ final class BlockStore implements AutoCloseable {
      *
      * @return the approximate number of bytes that this frees
      */
-    synchronized long keepOnly(Set<BackupBlock> blocks, boolean isDryRun) throws IOException {
-        if (!isDryRun) {
-            // The copy that is kept may be in a pack whose name is not durable yet.
-            flush();
-        }
+    synchronized long keepOnly(Set<BackupBlock> blocks, boolean isDryRun, CliStreams streams)
+            throws IOException {
         if (!blocks.stream().allMatch(this::has)) {
             // These packs may hold the only copy of the blocks that were not found.
             sizes.keySet().removeAll(unindexed);
         }
-        Map<Path, SortedMap<Location, List<BackupBlock>>> used = locate(blocks);
-        var sparse = new TreeMap<Path, Long>();
+        Map<String, SortedMap<Extent, List<BackupBlock>>> used = locate(blocks, streams);
+        var unused = new ArrayList<String>();
+        var sparse = new TreeMap<String, Long>();
         long freed = 0;
         for (var file : sizes.entrySet()) {
-            SortedMap<Location, List<BackupBlock>> copies = used.get(file.getKey());
+            SortedMap<Extent, List<BackupBlock>> copies = used.get(file.getKey());
             if (copies == null) {
                 freed += file.getValue();
-                if (!isDryRun) {
-                    // First of all, because the disk may be full.
-                    Files.delete(file.getKey());
-                }
+                unused.add(file.getKey());
                 continue;
             }
             long needed = PackFile.EMPTY_BYTES;
-            for (Location copy : copies.keySet()) {
+            for (Extent copy : copies.keySet()) {
                 needed += PackFile.OVERHEAD_BYTES + copy.bytes();
             }
             if (100 * needed < USED_PERCENT_MIN * file.getValue()
@@ -298,29 +313,56 @@ final class BlockStore implements AutoCloseable {
                 sparse.put(file.getKey(), Math.max(0, file.getValue() - needed));
             }
         }
-        for (var file : sparse.entrySet()) {
-            if (isDryRun
-                    || rewrite(file.getKey(), Objects.requireNonNull(used.get(file.getKey())))) {
-                freed += file.getValue();
+        if (isDryRun) {
+            return freed + sparse.values().stream().mapToLong(Long::longValue).sum();
+        }
+        // Unused files go first, because the disk may be full. In a bucket, the last pack has to
+        // stay for now, since an unfinished upload is found by its number.
+        String last = lastPack();
+        boolean defersLast = location.isRemote() && unused.remove(last);
+        for (String file : unused) {
+            location.delete(file);
+        }
+        used.keySet().retainAll(sparse.keySet());
+        long entries =
+                used.values().stream()
+                        .flatMap(copies -> copies.values().stream())
+                        .mapToLong(BackupBlock::entriesIn)
+                        .sum();
+        try (var progress = Progress.ofEntries(streams, "prune", entries)) {
+            for (var file : sparse.entrySet()) {
+                if (rewrite(
+                        file.getKey(), Objects.requireNonNull(used.get(file.getKey())), progress)) {
+                    freed += file.getValue();
+                }
             }
         }
-        if (!isDryRun) {
-            Files.deleteIfExists(unfinished);
+        if (defersLast) {
+            location.delete(last);
         }
         return freed;
     }
 
     /** Chooses one intact copy of each block that has several, or all of them if none is intact. */
-    private Map<Path, SortedMap<Location, List<BackupBlock>>> locate(Set<BackupBlock> blocks)
-            throws IOException {
-        var used = new HashMap<Path, SortedMap<Location, List<BackupBlock>>>();
-        for (BackupBlock block : blocks) {
-            List<Location> copies = copiesOf(block);
-            if (copies.size() > 1 && find(block).isPresent()) {
-                copies = copiesOf(block).subList(0, 1);
+    private Map<String, SortedMap<Extent, List<BackupBlock>>> locate(
+            Set<BackupBlock> blocks, CliStreams streams) throws IOException {
+        var kept = new HashMap<BackupBlock, List<Extent>>();
+        blocks.forEach(block -> kept.put(block, copiesOf(block)));
+        List<BackupBlock> repeated =
+                blocks.stream().filter(block -> copiesOf(block).size() > 1).toList();
+        try (var progress =
+                Progress.ofEntries(streams, "verify", BackupBlock.entriesIn(repeated))) {
+            for (BackupBlock block : expectInFileOrder(repeated)) {
+                if (find(block).isPresent()) {
+                    kept.put(block, List.of(extentOf(block)));
+                }
+                progress.step(block.entries());
             }
-            for (Location copy : copies) {
-                used.computeIfAbsent(copy.file(), file -> new TreeMap<>(Location.ORDER))
+        }
+        var used = new HashMap<String, SortedMap<Extent, List<BackupBlock>>>();
+        for (BackupBlock block : blocks) {
+            for (Extent copy : Objects.requireNonNull(kept.get(block))) {
+                used.computeIfAbsent(copy.file(), file -> new TreeMap<>(Extent.ORDER))
                         .computeIfAbsent(copy, none -> new ArrayList<>(1))
                         .add(block);
             }
@@ -329,8 +371,10 @@ final class BlockStore implements AutoCloseable {
     }
 
     /** Leaves a file with a damaged block as it is, and returns false. */
-    private boolean rewrite(Path file, SortedMap<Location, List<BackupBlock>> copies)
+    private boolean rewrite(
+            String file, SortedMap<Extent, List<BackupBlock>> copies, Progress progress)
             throws IOException {
+        reader.expect(copies.keySet());
         var moved = new HashSet<String>();
         for (var copy : copies.entrySet()) {
             for (BackupBlock block : copy.getValue()) {
@@ -343,20 +387,26 @@ final class BlockStore implements AutoCloseable {
                     boolean wasCompressed = copy.getKey().bytes() < block.bytes();
                     append(block, wasCompressed ? PackFile.compress(content.get()) : content.get());
                 }
+                progress.step(block.entries());
             }
         }
         flush();
-        Files.delete(file);
+        location.delete(file);
         return true;
     }
 
     /** Deletes the pack that is being written, if any. */
     @Override
     public synchronized void close() throws IOException {
-        if (current != null) {
-            current.close();
-            current = null;
-            Files.deleteIfExists(unfinished);
+        reader.close();
+        closePack();
+    }
+
+    private void closePack() throws IOException {
+        PackFile open = current;
+        current = null;
+        if (open != null) {
+            open.close();
         }
     }
 }

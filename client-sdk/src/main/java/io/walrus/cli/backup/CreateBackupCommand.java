@@ -6,11 +6,11 @@ import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
+import io.walrus.internal.store.DirectoryStore;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.FrameParser;
 import io.walrus.text.ByteSize;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.NavigableSet;
@@ -20,15 +20,17 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code walrus backup DIR}: adds a snapshot of a running cluster to a directory, or verifies the
- * snapshots.
+ * {@code walrus backup DIR}: adds a snapshot of a running cluster to a directory or bucket, or
+ * verifies the snapshots.
  */
 @CommandLine.Command(
         name = "backup",
-        description = "Back up the whole cluster into a directory, or verify a backup.",
+        description = "Back up the whole cluster into a directory or bucket, or verify a backup.",
         footer = {
             "",
             "Each run adds a snapshot of all topics with their entries, cursors, groups and settings, and of the cluster's ACLs and quotas. The cluster keeps running. Snapshots share their data, so a run copies only new entries. It never changes or deletes an earlier snapshot.",
+            "",
+            "A bucket's endpoint, region and credentials come from the AWS_* variables and profiles.",
             "",
             "A token needs the admin right on all topics. See also 'walrus snapshot' and 'walrus restore'."
         })
@@ -39,8 +41,8 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
     @Parameters(
             paramLabel = "DIR",
             description =
-                    "A new or empty directory, or one with earlier snapshots of this cluster.")
-    private Path dir;
+                    "A new or empty directory or s3://BUCKET/PREFIX, or one with earlier snapshots of this cluster.")
+    private String dir;
 
     @Option(
             names = "--verify",
@@ -85,14 +87,15 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     verifies
-                            ? "cannot read %s: %s".formatted(dir, BackupFiles.reason(failure))
+                            ? "cannot read %s: %s".formatted(dir, DirectoryStore.reasonOf(failure))
                             : "cannot write the backup to %s: %s; any earlier snapshots there are still usable"
-                                    .formatted(dir, BackupFiles.reason(failure)));
+                                    .formatted(dir, DirectoryStore.reasonOf(failure)));
         }
     }
 
     private BackupManifest verify(WalrusCommand root) throws IOException {
-        try (var directory = BackupDirectory.forReading(dir)) {
+        try (var location = BackupLocation.open(dir, root.streams());
+                var directory = BackupDirectory.forReading(location)) {
             NavigableSet<Integer> numbers = directory.numbers();
             new BackupCheck(directory, root.streams()).verify(numbers);
             BackupManifest manifest = directory.snapshot(numbers.last());
@@ -110,7 +113,8 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
         ServerConnection connection = connect();
         connection.call(new Command.Hello());
         // A reply holds at least one whole batch, which may exceed the limit for requests.
-        try (var directory = BackupDirectory.forWriting(dir);
+        try (var location = BackupLocation.open(dir, root.streams());
+                var directory = BackupDirectory.forWriting(location);
                 var calls =
                         new BackupCalls(
                                 connection,

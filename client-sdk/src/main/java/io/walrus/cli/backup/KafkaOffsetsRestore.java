@@ -134,6 +134,7 @@ final class KafkaOffsetsRestore {
         var pending = new PendingOffsets(offset -> 0);
         var offsets = new LinkedHashMap<OffsetKey, CommittedOffset>();
         boolean isComplete = false;
+        store.expect(blocks);
         for (BackupBlock block : blocks) {
             for (Buffer entry : store.read(block)) {
                 Optional<List<KafkaGroupRecord>> change = reader.add(payloadOf(entry));

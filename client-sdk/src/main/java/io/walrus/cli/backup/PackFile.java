@@ -3,18 +3,18 @@ package io.walrus.cli.backup;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.internal.BatchCodec;
+import io.walrus.internal.store.ObjectStore.Item;
+import io.walrus.internal.store.ObjectStore.Upload;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.FileChannel;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes and lists a pack, which holds blocks of any segments. The index repeats the headers, so
@@ -42,6 +42,9 @@ final class PackFile implements AutoCloseable {
     private static final long BYTES_MAX = 256 << 20;
     private static final int BLOCKS_MAX = 100_000;
 
+    /** The index of most packs is within this many bytes of their end. */
+    private static final int TAIL_BYTES = 128 << 10;
+
     /** The bytes that a pack needs for each block, in addition to the block. */
     static final int OVERHEAD_BYTES = 2 * HEADER_BYTES;
 
@@ -57,11 +60,16 @@ final class PackFile implements AutoCloseable {
     /** The blocks of a pack. If its index is damaged, it may have more that cannot be found. */
     record Listing(List<Entry> entries, boolean hasIndex) {}
 
-    private final FileChannel file;
+    private final Upload file;
     private final ByteArrayOutputStream index = new ByteArrayOutputStream();
 
-    PackFile(Path temporary) throws IOException {
-        file = BackupFiles.openTemporary(temporary);
+    private long size;
+
+    /** After a failed request, it is unknown what the file contains. */
+    private @Nullable IOException failure;
+
+    PackFile(Upload file) {
+        this.file = file;
     }
 
     /** Returns the position of the block. */
@@ -69,17 +77,17 @@ final class PackFile implements AutoCloseable {
         byte[] header =
                 buffer(HEADER_BYTES).put(HexFormat.of().parseHex(key)).putInt(block.length).array();
         write(header);
-        long position = file.position();
+        long position = size;
         write(block);
         index.writeBytes(header);
         return position;
     }
 
-    boolean isFull() throws IOException {
-        return file.position() >= BYTES_MAX || index.size() >= BLOCKS_MAX * HEADER_BYTES;
+    boolean isFull() {
+        return size >= BYTES_MAX || index.size() >= BLOCKS_MAX * HEADER_BYTES;
     }
 
-    /** Writes the index, and syncs the file. */
+    /** Writes the index, and makes the pack durable. */
     void finish() throws IOException {
         byte[] headers = index.toByteArray();
         write(
@@ -89,13 +97,25 @@ final class PackFile implements AutoCloseable {
                         .putInt(headers.length / HEADER_BYTES)
                         .putInt(checksumOf(ByteBuffer.wrap(headers)))
                         .array());
-        file.force(true);
+        try {
+            file.commit();
+        } catch (IOException failed) {
+            failure = failed;
+            throw failed;
+        }
     }
 
     private void write(byte[] bytes) throws IOException {
-        for (ByteBuffer rest = ByteBuffer.wrap(bytes); rest.hasRemaining(); ) {
-            file.write(rest);
+        if (failure != null) {
+            throw new IOException(failure.getMessage(), failure);
         }
+        try {
+            file.write(bytes);
+        } catch (IOException failed) {
+            failure = failed;
+            throw failed;
+        }
+        size += bytes.length;
     }
 
     @Override
@@ -134,28 +154,27 @@ final class PackFile implements AutoCloseable {
         }
     }
 
-    static Listing list(Path pack) throws IOException {
-        try (var file = new RandomAccessFile(pack.toFile(), "r")) {
-            List<Entry> indexed = readIndex(file);
-            return indexed.isEmpty()
-                    ? new Listing(readHeaders(file), false)
-                    : new Listing(indexed, true);
-        }
+    static Listing list(BackupLocation location, Item pack) throws IOException {
+        List<Entry> indexed = readIndex(new Input(location, pack, TAIL_BYTES));
+        return indexed.isEmpty()
+                ? new Listing(
+                        readHeaders(new Input(location, pack, BlockReader.RANGE_BYTES)), false)
+                : new Listing(indexed, true);
     }
 
     /** Returns nothing if the index is damaged. */
-    private static List<Entry> readIndex(RandomAccessFile file) throws IOException {
+    private static List<Entry> readIndex(Input file) throws IOException {
         long end = file.length() - TRAILER_BYTES;
         if (end < 0) {
             return List.of();
         }
-        ByteBuffer trailer = read(file, end, TRAILER_BYTES);
+        ByteBuffer trailer = file.read(end, TRAILER_BYTES);
         int count = trailer.getInt();
         if (count < 0 || count > BLOCKS_MAX || count > end / HEADER_BYTES) {
             return List.of();
         }
         int bytes = count * HEADER_BYTES;
-        ByteBuffer headers = read(file, end - bytes, bytes);
+        ByteBuffer headers = file.read(end - bytes, bytes);
         var entries = new ArrayList<Entry>();
         if (trailer.getInt() == checksumOf(headers.duplicate())) {
             for (long at = 0; headers.hasRemaining(); at = entries.get(entries.size() - 1).end()) {
@@ -167,10 +186,10 @@ final class PackFile implements AutoCloseable {
                 : List.of();
     }
 
-    private static List<Entry> readHeaders(RandomAccessFile file) throws IOException {
+    private static List<Entry> readHeaders(Input file) throws IOException {
         var entries = new ArrayList<Entry>();
         for (long at = 0; at + HEADER_BYTES <= file.length(); ) {
-            Entry entry = entryAt(at, read(file, at, HEADER_BYTES));
+            Entry entry = entryAt(at, file.read(at, HEADER_BYTES));
             if (entry.bytes() <= 0 || entry.end() > file.length()) {
                 break;
             }
@@ -186,12 +205,33 @@ final class PackFile implements AutoCloseable {
         return new Entry(HexFormat.of().formatHex(key), position + HEADER_BYTES, header.getInt());
     }
 
-    private static ByteBuffer read(RandomAccessFile file, long position, int bytes)
-            throws IOException {
-        var content = new byte[bytes];
-        file.seek(position);
-        file.readFully(content);
-        return ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
+    /** Reads parts of a pack. In a bucket, each request fetches a minimum number of bytes. */
+    private static final class Input {
+        private final BackupLocation location;
+        private final Item pack;
+        private final int bytesMin;
+        private long start;
+        private byte[] buffered = new byte[0];
+
+        Input(BackupLocation location, Item pack, int bytesMin) {
+            this.location = location;
+            this.pack = pack;
+            this.bytesMin = location.isRemote() ? (int) Math.min(bytesMin, pack.bytes()) : 0;
+        }
+
+        long length() {
+            return pack.bytes();
+        }
+
+        ByteBuffer read(long position, int bytes) throws IOException {
+            if (position < start || position + bytes > start + buffered.length) {
+                int fetched = Math.max(bytes, bytesMin);
+                start = Math.min(position, length() - fetched);
+                buffered = location.read(pack.key(), start, fetched);
+            }
+            return ByteBuffer.wrap(buffered, (int) (position - start), bytes)
+                    .order(ByteOrder.LITTLE_ENDIAN);
+        }
     }
 
     private static ByteBuffer buffer(int bytes) {

@@ -157,8 +157,8 @@ final class PartitionCopy {
             return Optional.empty();
         }
         Optional<BackupBlock> stored = stored(candidate);
-        if (stored.isEmpty() && repair(segment, offset, candidate)) {
-            stored = stored(candidate);
+        if (stored.isEmpty()) {
+            stored = hashed(candidate, repair(segment, offset, candidate));
         }
         return stored.filter(
                 block -> isProven || source.holds(part, segment, offset, block).orElse(false));
@@ -166,12 +166,16 @@ final class PartitionCopy {
 
     /** Returns the block with its SHA-256, which takes a read if it is of format 1. */
     private Optional<BackupBlock> stored(BackupBlock block) throws IOException {
-        if (block.hasSha256()) {
-            return Optional.of(block).filter(store::has);
-        }
-        Optional<byte[]> content = store.find(block);
-        if (content.isEmpty()) {
-            return Optional.empty();
+        return block.hasSha256()
+                ? Optional.of(block).filter(store::has)
+                : hashed(block, store.find(block));
+    }
+
+    /** Makes sure that a stored block can be found by its SHA-256, unless it has no content. */
+    private Optional<BackupBlock> hashed(BackupBlock block, Optional<byte[]> content)
+            throws IOException {
+        if (content.isEmpty() || block.hasSha256()) {
+            return content.map(any -> block);
         }
         BackupBlock hashed = block.withSha256Of(content.get());
         store.add(hashed, content.get());
@@ -271,11 +275,12 @@ final class PartitionCopy {
         }
     }
 
-    private boolean repair(Segment segment, long offset, BackupBlock block) throws IOException {
+    private Optional<byte[]> repair(Segment segment, long offset, BackupBlock block)
+            throws IOException {
         Optional<byte[]> content = source.find(part, segment, offset, block);
         if (content.isPresent()) {
             store.add(block, content.get());
         }
-        return content.isPresent();
+        return content;
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.cli.backup;
 
+import io.walrus.cli.CliStreams;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import java.io.IOException;
@@ -16,9 +17,11 @@ import java.util.StringJoiner;
 final class PruneRun {
 
     private final BackupDirectory directory;
+    private final CliStreams streams;
 
-    PruneRun(BackupDirectory directory) {
+    PruneRun(BackupDirectory directory, CliStreams streams) {
         this.directory = directory;
+        this.streams = streams;
     }
 
     /** Returns the snapshots that are neither among the newest nor young enough. */
@@ -63,7 +66,7 @@ final class PruneRun {
         if (!isDryRun) {
             directory.delete(numbers);
         }
-        return store.keepOnly(used, isDryRun);
+        return store.keepOnly(used, isDryRun, streams);
     }
 
     /** The error names all damaged snapshots, because they can only be deleted together. */

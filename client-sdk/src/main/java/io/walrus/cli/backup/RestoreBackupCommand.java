@@ -7,9 +7,9 @@ import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
+import io.walrus.internal.store.DirectoryStore;
 import io.walrus.protocol.Command;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
@@ -38,8 +38,8 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
     @Parameters(
             arity = "0..1",
             paramLabel = "DIR",
-            description = "The directory that 'walrus backup' wrote.")
-    private @Nullable Path dir;
+            description = "The directory or s3://BUCKET/PREFIX that 'walrus backup' wrote.")
+    private @Nullable String dir;
 
     @Option(
             names = "--snapshot",
@@ -124,8 +124,9 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
         }
     }
 
-    private void restore(WalrusCommand root, Path from, RestoredTopics chosen) {
-        try (var directory = BackupDirectory.forReading(from)) {
+    private void restore(WalrusCommand root, String from, RestoredTopics chosen) {
+        try (var location = BackupLocation.open(from, root.streams());
+                var directory = BackupDirectory.forReading(location)) {
             ServerConnection connection = connect();
             FrameLimit limit = FrameLimit.of(connection.call(new Command.Hello()));
             try (var calls = new BackupCalls(connection, limit)) {
@@ -143,7 +144,7 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     "cannot read %s: %s; run the same command again to resume"
-                            .formatted(from, BackupFiles.reason(failure)));
+                            .formatted(from, DirectoryStore.reasonOf(failure)));
         }
     }
 

@@ -275,43 +275,76 @@ final class RestoreRun {
                         streams,
                         "restore",
                         segments.stream().mapToLong(one -> one.getValue().count()).sum())) {
-            calls.forEach(segments, one -> load(one.getKey(), one.getValue(), progress));
+            List<SegmentLoad> loads =
+                    segments.stream()
+                            .map(one -> new SegmentLoad(one.getKey(), one.getValue(), progress))
+                            .toList();
+            var rounds = new RestoreRounds(store, loads);
+            for (var round = rounds.next(); !round.isEmpty(); round = rounds.next()) {
+                calls.forEach(round, one -> one.getKey().loadUntil(one.getValue()));
+            }
         }
     }
 
-    /**
-     * Each reply says where to continue, which is further on in a resumed restore and further back
-     * after a failure.
-     */
-    private void load(Part part, Segment segment, Progress progress) throws IOException {
-        var reader = new SegmentCursor(part.blocksByOffset(segment));
-        int replicas = part.snapshot().getJsonObject("settings").getInteger("replicas");
-        boolean compresses = compresses(part, segment);
-        long offset = 0;
-        int rewinds = 0;
-        while (offset < segment.count()) {
-            var load =
-                    new BackupCommand.Load(
-                            part.name(),
-                            part.id(),
-                            replicas,
-                            segment.number(),
-                            segment.count(),
-                            offset,
-                            reader.batchAt(offset));
-            JsonObject reply = send(load.inForm(segment.generation(), compresses));
-            long stored = reply.getLong("stored");
-            if (stored > segment.count() || (stored <= offset && ++rewinds > REWINDS_MAX)) {
-                throw new CliFailure(
-                        ExitCode.REFUSED,
-                        "expected the nodes to store %d entries of %s, but they have %d; check 'walrus cluster health'"
-                                .formatted(segment.count(), part.describe(segment), stored));
+    /** Sends one segment to the nodes, on one thread at a time. */
+    private final class SegmentLoad implements RestoreRounds.Target {
+        private final Part part;
+        private final Segment segment;
+        private final Progress progress;
+        private final NavigableMap<Long, BackupBlock> blocks;
+        private long offset;
+        private int rewinds;
+
+        SegmentLoad(Part part, Segment segment, Progress progress) {
+            this.part = part;
+            this.segment = segment;
+            this.progress = progress;
+            this.blocks = part.blocksByOffset(segment);
+        }
+
+        @Override
+        public NavigableMap<Long, BackupBlock> blocksByOffset() {
+            return blocks;
+        }
+
+        @Override
+        public long offset() {
+            return offset;
+        }
+
+        /**
+         * Each reply says where to continue, which is further on in a resumed restore and further
+         * back after a failure.
+         */
+        @Override
+        public void loadUntil(long end) throws IOException {
+            var reader = new SegmentCursor(blocks);
+            int replicas = part.snapshot().getJsonObject("settings").getInteger("replicas");
+            boolean compresses = compresses(part, segment);
+            while (offset < end) {
+                var load =
+                        new BackupCommand.Load(
+                                part.name(),
+                                part.id(),
+                                replicas,
+                                segment.number(),
+                                segment.count(),
+                                offset,
+                                reader.batchAt(offset));
+                JsonObject reply = send(load.inForm(segment.generation(), compresses));
+                long stored = reply.getLong("stored");
+                if (stored > segment.count() || (stored <= offset && ++rewinds > REWINDS_MAX)) {
+                    throw new CliFailure(
+                            ExitCode.REFUSED,
+                            "expected the nodes to store %d entries of %s, but they have %d; check 'walrus cluster health'"
+                                    .formatted(segment.count(), part.describe(segment), stored));
+                }
+                progress.step(stored - offset);
+                offset = stored;
+                segment.json()
+                        .put("holders", reply.getJsonArray("holders"))
+                        .put("size", reply.getJsonObject("size"));
             }
-            progress.step(stored - offset);
-            offset = stored;
-            segment.json()
-                    .put("holders", reply.getJsonArray("holders"))
-                    .put("size", reply.getJsonObject("size"));
         }
     }
 

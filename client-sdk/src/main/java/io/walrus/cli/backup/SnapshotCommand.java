@@ -11,12 +11,14 @@ import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.internal.Policy;
+import io.walrus.internal.store.DirectoryStore;
+import io.walrus.internal.store.StoreException;
+import io.walrus.internal.store.StoreException.Kind;
 import io.walrus.text.ByteSize;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -32,17 +34,19 @@ import picocli.CommandLine.Parameters;
  */
 @CommandLine.Command(
         name = "snapshot",
-        description = "List, prune and delete the snapshots in a backup directory.",
+        description = "List, prune and delete the snapshots of a backup.",
         subcommands = {
             SnapshotCommand.ListSnapshots.class,
             SnapshotCommand.Prune.class,
-            SnapshotCommand.Delete.class
+            SnapshotCommand.Delete.class,
+            SnapshotCommand.Unlock.class
         })
 @SuppressWarnings("NullAway.Init")
 public // picocli sets the fields.
 final class SnapshotCommand extends Subcommand.Parent {
 
-    private static final String DIR = "The directory that 'walrus backup' wrote.";
+    private static final String DIR =
+            "The directory or s3://BUCKET/PREFIX that 'walrus backup' wrote.";
 
     @CommandLine.Command(
             name = "list",
@@ -52,7 +56,7 @@ final class SnapshotCommand extends Subcommand.Parent {
         @Mixin private FormatOption output;
 
         @Parameters(paramLabel = "DIR", description = DIR)
-        private Path dir;
+        private String dir;
 
         @Override
         public void run() {
@@ -64,18 +68,22 @@ final class SnapshotCommand extends Subcommand.Parent {
                             .numbers("TOPICS")
                             .numbers("ENTRIES")
                             .numbers("SIZE");
-            try (var directory = BackupDirectory.forListing(dir)) {
+            try (var location = BackupLocation.open(dir, root().streams());
+                    var directory = BackupDirectory.forListing(location)) {
                 for (int number : directory.numbers()) {
                     try {
                         add(number, directory.intactSnapshot(number), json, table);
-                    } catch (NoSuchFileException pruned) {
-                        // Listing takes no lock.
+                    } catch (StoreException failure) {
+                        // Listing takes no lock, so the snapshot may have been pruned.
+                        if (!StoreException.is(Kind.NOT_FOUND, failure)) {
+                            throw failure;
+                        }
                     }
                 }
             } catch (IOException failure) {
                 throw new CliFailure(
                         ExitCode.REFUSED,
-                        "cannot read %s: %s".formatted(dir, BackupFiles.reason(failure)));
+                        "cannot read %s: %s".formatted(dir, DirectoryStore.reasonOf(failure)));
             }
             root().writeLine(output.format() == OutputFormat.JSON ? json.encode() : table.text());
         }
@@ -110,7 +118,7 @@ final class SnapshotCommand extends Subcommand.Parent {
     abstract static class Deletion extends Subcommand implements Runnable {
 
         @Parameters(index = "0", paramLabel = "DIR", description = DIR)
-        private Path dir;
+        private String dir;
 
         @Option(names = "--dry-run", description = "Only show what would be deleted.")
         private boolean isDryRun;
@@ -132,9 +140,12 @@ final class SnapshotCommand extends Subcommand.Parent {
                 throw usageError(
                         "this permanently deletes snapshots; add --dry-run to see which, or --yes to confirm");
             }
-            try (var directory =
-                    isDryRun ? BackupDirectory.forReading(dir) : BackupDirectory.forPruning(dir)) {
-                var run = new PruneRun(directory);
+            try (var location = BackupLocation.open(dir, root().streams());
+                    var directory =
+                            isDryRun
+                                    ? BackupDirectory.forReading(location)
+                                    : BackupDirectory.forPruning(location)) {
+                var run = new PruneRun(directory, root().streams());
                 List<Integer> numbers = choose(run);
                 int kept = directory.numbers().size() - numbers.size();
                 long freed = run.delete(numbers, isDryRun);
@@ -150,7 +161,7 @@ final class SnapshotCommand extends Subcommand.Parent {
                 throw new CliFailure(
                         ExitCode.REFUSED,
                         "cannot prune %s: %s; the remaining snapshots are still usable"
-                                .formatted(dir, BackupFiles.reason(failure)));
+                                .formatted(dir, DirectoryStore.reasonOf(failure)));
             }
         }
     }
@@ -219,6 +230,57 @@ final class SnapshotCommand extends Subcommand.Parent {
         @Override
         List<Integer> choose(PruneRun run) {
             return numbers.stream().distinct().sorted().toList();
+        }
+    }
+
+    @CommandLine.Command(
+            name = "unlock",
+            description =
+                    "List the locks of a backup in a bucket, or remove those of killed commands.",
+            footer = {
+                "",
+                "Remove a lock only if its process has ended. A prune that is still running could otherwise delete the data of a new snapshot."
+            })
+    static final class Unlock extends Subcommand implements Runnable {
+
+        @Parameters(index = "0", paramLabel = "DIR", description = DIR)
+        private String dir;
+
+        @Parameters(
+                index = "1..*",
+                arity = "0..*",
+                paramLabel = "LOCK",
+                description = "The locks to remove. Without any, the command only lists them.")
+        private List<String> names = new ArrayList<>();
+
+        @Override
+        public void run() {
+            try (var location = BackupLocation.open(dir, root().streams())) {
+                location.checkExists();
+                if (!(location instanceof BucketLocation bucket)) {
+                    root().note(
+                                    "The lock of a directory ends with its process, so there is nothing to remove.");
+                } else if (names.isEmpty()) {
+                    list(bucket.locks());
+                } else {
+                    bucket.unlock(names);
+                    root().writeLine("Removed " + String.join(", ", names) + ".");
+                }
+            } catch (IOException failure) {
+                throw BackupLocation.refused(
+                        "cannot unlock %s: %s", dir, DirectoryStore.reasonOf(failure));
+            }
+        }
+
+        private void list(List<BucketLock> locks) throws IOException {
+            for (BucketLock lock : locks) {
+                lock.describe().ifPresent(root()::writeLine);
+            }
+            root().note(
+                            locks.isEmpty()
+                                    ? "The backup is not locked."
+                                    : "Nothing was removed. If the process of a lock has ended, run 'walrus snapshot unlock %s LOCK'."
+                                            .formatted(dir));
         }
     }
 }

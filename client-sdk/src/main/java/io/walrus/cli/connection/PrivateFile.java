@@ -1,6 +1,6 @@
 package io.walrus.cli.connection;
 
-import io.walrus.cli.output.AtomicFile;
+import io.walrus.internal.store.AtomicFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;

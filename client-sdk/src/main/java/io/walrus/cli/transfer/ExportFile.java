@@ -1,6 +1,6 @@
 package io.walrus.cli.transfer;
 
-import io.walrus.cli.output.AtomicFile;
+import io.walrus.internal.store.AtomicFile;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,6 +3,7 @@ package io.walrus.internal.store;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.TreeMap;
 
 /**
  * Named byte sequences, each of which appears whole and durably or not at all. A key consists of
@@ -54,6 +55,32 @@ public interface ObjectStore extends Closeable {
      */
     List<Item> list(String prefix) throws IOException;
 
+    /**
+     * Like {@link #list}, but returns all objects below a longer prefix as one empty item, whose
+     * key is that prefix.
+     */
+    default List<Item> listChildren(String prefix) throws IOException {
+        var children = new TreeMap<String, Item>();
+        for (Item item : list(prefix)) {
+            int slash = item.key().indexOf('/', prefix.length());
+            Item child = slash < 0 ? item : new Item(item.key().substring(0, slash + 1), 0);
+            children.put(child.key(), child);
+        }
+        return List.copyOf(children.values());
+    }
+
     /** Durably deletes an object and its unfinished uploads, if there are any. */
     void delete(String key) throws IOException;
+
+    /** Deletes the unfinished uploads of a key that has no object, and that nobody is writing. */
+    default void discardUploads(String key) throws IOException {
+        try {
+            read(key, 0, 1);
+        } catch (IOException failure) {
+            if (!StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
+                throw failure;
+            }
+            delete(key);
+        }
+    }
 }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.RetryableException;
@@ -125,10 +126,20 @@ final class S3Store implements ObjectStore {
 
     @Override
     public List<Item> list(String prefix) throws IOException {
+        return list(prefix, null);
+    }
+
+    @Override
+    public List<Item> listChildren(String prefix) throws IOException {
+        return list(prefix, "/");
+    }
+
+    private List<Item> list(String prefix, @Nullable String delimiter) throws IOException {
         var request =
                 ListObjectsV2Request.builder()
                         .bucket(location.bucket())
-                        .prefix(location.resolve(prefix));
+                        .prefix(location.resolve(prefix))
+                        .delimiter(delimiter);
         var items = new ArrayList<Item>();
         try {
             for (ListObjectsV2Response page : client.listObjectsV2Paginator(request.build())) {
@@ -140,6 +151,9 @@ final class S3Store implements ObjectStore {
                         .filter(object -> !object.key().endsWith("/"))
                         .map(this::itemOf)
                         .forEach(items::add);
+                for (var folder : page.commonPrefixes()) {
+                    items.add(new Item(folder.prefix().substring(location.prefix().length()), 0));
+                }
             }
         } catch (RuntimeException failure) {
             throw errors.translate("list", prefix, failure);
@@ -159,6 +173,15 @@ final class S3Store implements ObjectStore {
             if (!S3Errors.hasCode(failure, "NoSuchKey")) {
                 throw errors.translate("delete", key, failure);
             }
+        }
+    }
+
+    @Override
+    public void discardUploads(String key) throws IOException {
+        try {
+            abortUploads(location.resolve(key));
+        } catch (RuntimeException failure) {
+            throw errors.translate("abort the uploads of", key, failure);
         }
     }
 

@@ -4,6 +4,8 @@ import io.vertx.core.Future;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.output.CliFailure;
+import io.walrus.internal.store.DirectoryStore;
+import io.walrus.internal.store.ObjectStore;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.io.ByteArrayOutputStream;
@@ -46,7 +48,7 @@ public final class BackupCommands {
     }
 
     private interface Work {
-        int run(CliStreams streams) throws IOException;
+        int run(BackupLocation location, CliStreams streams) throws IOException;
     }
 
     private record OneThread(Connection connection) implements BackupCalls.Link {
@@ -75,16 +77,21 @@ public final class BackupCommands {
         public void close() {}
     }
 
-    private final Path dir;
+    private final ObjectStore store;
 
     public BackupCommands(Path dir) {
-        this.dir = dir;
+        this(new DirectoryStore(dir));
+    }
+
+    /** Any store but a {@link DirectoryStore} is treated as a bucket. */
+    public BackupCommands(ObjectStore store) {
+        this.store = store;
     }
 
     public Result backUp(Connection connection) {
         return run(
-                streams -> {
-                    try (var directory = BackupDirectory.forWriting(dir)) {
+                (location, streams) -> {
+                    try (var directory = BackupDirectory.forWriting(location)) {
                         var options = new BackupRun.Options(false, false, false, false);
                         return new BackupRun(calls(connection), directory, streams, options)
                                 .run(new UUID(0, directory.nextNumber()), Instant.EPOCH)
@@ -100,8 +107,8 @@ public final class BackupCommands {
      */
     public Result restore(Connection connection, int snapshot, Map<String, String> names) {
         return run(
-                streams -> {
-                    try (var directory = BackupDirectory.forReading(dir)) {
+                (location, streams) -> {
+                    try (var directory = BackupDirectory.forReading(location)) {
                         var topics = new RestoredTopics(new TreeMap<>(names), false);
                         var limit = new FrameLimit(1 << 20, 0);
                         return new RestoreRun(calls(connection), limit, directory, topics, streams)
@@ -117,17 +124,51 @@ public final class BackupCommands {
 
     /** Keeps the newest snapshots, and verifies them. */
     public Result prune(int keptCount) {
+        Result pruned =
+                run(
+                        (location, streams) -> {
+                            try (var directory = BackupDirectory.forPruning(location)) {
+                                var prune = new PruneRun(directory, streams);
+                                prune.delete(
+                                        prune.expired(keptCount, Duration.ZERO, Instant.EPOCH),
+                                        false);
+                                return directory.numbers().last();
+                            }
+                        });
+        return pruned.isDone() ? verify() : pruned;
+    }
+
+    public Result verify() {
         return run(
-                streams -> {
-                    try (var directory = BackupDirectory.forPruning(dir)) {
-                        var prune = new PruneRun(directory);
-                        prune.delete(prune.expired(keptCount, Duration.ZERO, Instant.EPOCH), false);
-                    }
-                    try (var directory = BackupDirectory.forReading(dir)) {
+                (location, streams) -> {
+                    try (var directory = BackupDirectory.forReading(location)) {
                         new BackupCheck(directory, streams).verify(directory.numbers());
                         return directory.numbers().last();
                     }
                 });
+    }
+
+    /** Removes all locks of a bucket. */
+    public void unlock() {
+        run(
+                (location, streams) -> {
+                    var bucket = (BucketLocation) location;
+                    bucket.unlock(bucket.locks().stream().map(BucketLock::name).toList());
+                    return 0;
+                });
+    }
+
+    static CliStreams streams(PrintStream err) {
+        return new CliStreams(
+                InputStream.nullInputStream(),
+                OutputStream.nullOutputStream(),
+                err,
+                false,
+                false,
+                false,
+                false,
+                StandardCharsets.UTF_8,
+                Path.of("never-written"));
     }
 
     private static BackupCalls calls(Connection connection) {
@@ -138,23 +179,15 @@ public final class BackupCommands {
         var messages = new ByteArrayOutputStream();
         var err = new PrintStream(messages, true, StandardCharsets.UTF_8);
         int snapshot = 0;
-        try {
-            snapshot =
-                    work.run(
-                            new CliStreams(
-                                    InputStream.nullInputStream(),
-                                    OutputStream.nullOutputStream(),
-                                    err,
-                                    false,
-                                    false,
-                                    false,
-                                    false,
-                                    StandardCharsets.UTF_8,
-                                    dir));
+        try (var location = BackupLocation.of(store, store.toString(), streams(err))) {
+            snapshot = work.run(location, streams(err));
         } catch (CliFailure failure) {
             err.println(failure.getMessage());
         } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
+            if (store instanceof DirectoryStore) {
+                throw new UncheckedIOException(failure);
+            }
+            err.println(failure.getMessage());
         }
         return new Result(snapshot, messages.toString(StandardCharsets.UTF_8));
     }

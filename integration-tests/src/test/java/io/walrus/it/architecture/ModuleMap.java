@@ -56,9 +56,9 @@ final class ModuleMap {
             cli.load                : client protocol report
             cli.output              : cli client internal protocol report text
             cli.input               : cli.output protocol report text
-            cli.connection          : cli cli.input cli.output client internal protocol report text
+            cli.connection          : cli cli.input cli.output client internal internal.store protocol report text
             cli.command             : cli cli.connection cli.input cli.output client internal protocol report text
-            cli.backup              : cli cli.access cli.command cli.connection cli.input cli.output client internal protocol report text
+            cli.backup              : cli cli.access cli.command cli.connection cli.input cli.output client internal internal.store protocol report text
             cli.access              : cli cli.command cli.connection cli.output internal protocol report text
             cli.cursor              : cli.command cli.connection cli.output client protocol report
             cli.group               : cli.command cli.connection cli.input cli.output client internal protocol report
@@ -67,7 +67,7 @@ final class ModuleMap {
             cli.bench               : cli cli.command cli.connection cli.input cli.load cli.output client protocol report
             cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report text
             cli.entry               : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report
-            cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report text
+            cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client internal.store protocol report text
             cli.fastpath            : cli.connection cli.entry cli.output cli.retention client protocol report
             cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol report text
             cli.ClassArchiveTraining : cli.connection cli.fastpath client report

@@ -83,6 +83,9 @@ abstract class StoreContract {
                         new ObjectStore.Item("a/z + %20", 9));
         assertThat(store.list("")).hasSize(4);
         assertThat(store.list("none/")).isEmpty();
+        assertThat(store.listChildren("a/"))
+                .map(ObjectStore.Item::key)
+                .containsExactly("a/b-c", "a/b/", "a/z + %20");
     }
 
     @Test

@@ -1,8 +1,10 @@
-package io.walrus.cli.output;
+package io.walrus.internal.store;
 
 import java.io.BufferedOutputStream;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.AtomicMoveNotSupportedException;
@@ -19,7 +21,10 @@ import java.util.Set;
  * contents go to a temporary file beside it, which is synced and then renamed. The new name is
  * durable once the directory is synced, which is left to callers that depend on it.
  */
-public final class AtomicFile {
+public final class AtomicFile implements Closeable {
+
+    /** The JDK copies each transfer through a direct buffer, which the thread then keeps. */
+    static final int TRANSFER_BYTES_MAX = 256 << 10;
 
     /** The contents of a file. */
     @FunctionalInterface
@@ -28,7 +33,22 @@ public final class AtomicFile {
         void write(OutputStream out) throws IOException;
     }
 
-    private AtomicFile() {}
+    private final Path file;
+    private final Path temporary;
+    private final FileChannel channel;
+    private boolean ownsTemporary = true;
+
+    /** Creates the temporary file, in place of any that a crash has left. */
+    AtomicFile(Path file, String suffix, FileAttribute<?>... attributes) throws IOException {
+        this.file = file;
+        this.temporary = file.resolveSibling(file.getFileName() + suffix);
+        Files.deleteIfExists(temporary);
+        this.channel =
+                FileChannel.open(
+                        temporary,
+                        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                        attributes);
+    }
 
     /**
      * Writes a file, or leaves it as it was.
@@ -39,36 +59,45 @@ public final class AtomicFile {
     public static void write(
             Path file, String suffix, Contents contents, FileAttribute<?>... attributes)
             throws IOException {
-        Path temporary = file.resolveSibling(file.getFileName() + suffix);
-        FileChannel channel = create(temporary, attributes);
-        try (channel) {
-            var out = new BufferedOutputStream(Channels.newOutputStream(channel));
+        try (var replacement = new AtomicFile(file, suffix, attributes)) {
+            var out = new BufferedOutputStream(Channels.newOutputStream(replacement.channel));
             contents.write(out);
             out.flush();
-            channel.force(true);
-        } catch (IOException | RuntimeException failure) {
-            Files.deleteIfExists(temporary);
-            throw failure;
+            replacement.commit();
         }
-        rename(temporary, file);
     }
 
-    /** Creates a temporary file, in place of any that a crash has left. */
-    public static FileChannel create(Path temporary, FileAttribute<?>... attributes)
-            throws IOException {
-        Files.deleteIfExists(temporary);
-        return FileChannel.open(
-                temporary,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                attributes);
+    void append(byte[] bytes) throws IOException {
+        for (int at = 0; at < bytes.length; ) {
+            at +=
+                    channel.write(
+                            ByteBuffer.wrap(
+                                    bytes, at, Math.min(TRANSFER_BYTES_MAX, bytes.length - at)));
+        }
     }
 
-    /** Gives a temporary file that has been synced its final name. */
-    public static void rename(Path temporary, Path file) throws IOException {
+    /** Syncs the temporary file, and gives it its final name. */
+    void commit() throws IOException {
+        channel.force(true);
+        channel.close();
         try {
             Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (AtomicMoveNotSupportedException unionFileSystem) {
             Files.move(temporary, file, StandardCopyOption.REPLACE_EXISTING);
+        }
+        ownsTemporary = false;
+    }
+
+    /** Deletes the temporary file, unless it was committed. */
+    @Override
+    public void close() throws IOException {
+        try {
+            channel.close();
+        } finally {
+            if (ownsTemporary) {
+                ownsTemporary = false;
+                Files.deleteIfExists(temporary);
+            }
         }
     }
 

@@ -1,4 +1,4 @@
-package io.walrus.cli.output;
+package io.walrus.internal.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;

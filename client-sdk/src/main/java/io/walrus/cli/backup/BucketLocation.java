@@ -1,0 +1,269 @@
+package io.walrus.cli.backup;
+
+import io.walrus.cli.CliStreams;
+import io.walrus.cli.output.ShutdownHook;
+import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.ObjectStore.Item;
+import io.walrus.internal.store.ObjectStore.Upload;
+import io.walrus.internal.store.StoreException;
+import io.walrus.internal.store.StoreException.Kind;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A backup in a bucket, which is changed only while the command has its {@link BucketLock}.
+ *
+ * <p>Ctrl-C releases the lock while the command's threads are still running. It therefore waits for
+ * the change in flight, and refuses all later ones.
+ */
+final class BucketLocation extends BackupLocation {
+
+    private static final int RELEASE_SECONDS_MAX = 30;
+
+    /** What a run leaves if it fails before its first snapshot. */
+    private static final Set<String> OWN_NAMES =
+            Set.of(MARKER, LOCK_FILE, BucketLock.PREFIX, PACKS.prefix(), SNAPSHOTS.prefix());
+
+    private interface Change {
+        void run() throws IOException;
+    }
+
+    private final ObjectStore store;
+    private final String location;
+    private final CliStreams streams;
+    private final ShutdownHook atSignal;
+
+    /**
+     * Is held during each change, and guards the fields below. It is fair, so that a release is not
+     * overtaken.
+     */
+    private final ReentrantLock changing = new ReentrantLock(true);
+
+    private @Nullable BucketLock lock;
+    private @Nullable Upload upload;
+    private boolean isReleased;
+
+    BucketLocation(ObjectStore store, String location, CliStreams streams) {
+        super(store);
+        this.store = store;
+        this.location = location;
+        this.streams = streams;
+        this.atSignal = new ShutdownHook(this::release, 0);
+    }
+
+    @Override
+    Optional<String> foreignFile() throws IOException {
+        return store.listChildren("").stream()
+                .map(Item::key)
+                .filter(name -> !OWN_NAMES.contains(name))
+                .findFirst();
+    }
+
+    /** A reader that may not write cannot remove an abandoned lock either, so no lock stops it. */
+    @Override
+    void lock(Use use) throws IOException {
+        BucketLock own = BucketLock.of(store, use);
+        try {
+            change(() -> take(own));
+        } catch (IOException failure) {
+            if (use != Use.READ || !StoreException.is(Kind.REFUSED, failure)) {
+                throw failure;
+            }
+            streams.err()
+                    .printf(
+                            "Reading %s without a lock, because it refuses writes. If it is pruned meanwhile, this command may fail and has to be run again.%n",
+                            this);
+            return;
+        }
+        Optional<String> conflict = own.conflict();
+        if (conflict.isPresent()) {
+            throw inUse(
+                    ". The lock is %s; if that process has ended, run 'walrus snapshot unlock %s'"
+                            .formatted(conflict.get(), this));
+        }
+    }
+
+    /** A request that fails without a definite answer may have created the lock. */
+    private void take(BucketLock own) throws IOException {
+        lock = own;
+        try {
+            own.create();
+        } catch (IOException failure) {
+            if (StoreException.is(Kind.REFUSED, failure)) {
+                lock = null;
+            }
+            throw failure;
+        }
+    }
+
+    List<BucketLock> locks() throws IOException {
+        return BucketLock.allIn(store);
+    }
+
+    /** Removes locks by name, so that a command which has started meanwhile keeps its own. */
+    void unlock(List<String> names) throws IOException {
+        List<BucketLock> named =
+                locks().stream().filter(one -> names.contains(one.name())).toList();
+        for (String name : names) {
+            if (named.stream().noneMatch(one -> one.name().equals(name))) {
+                throw refused(
+                        "%s has no lock %s; list them with 'walrus snapshot unlock %s'",
+                        this, name, this);
+            }
+        }
+        for (BucketLock one : named) {
+            one.delete();
+        }
+    }
+
+    /**
+     * Some servers list unfinished uploads only by their exact key, which {@link #create} makes
+     * predictable.
+     */
+    @Override
+    void recover(Series series) throws IOException {
+        NavigableMap<Integer, Item> files = list(series);
+        String next = series.key(files.isEmpty() ? 1 : files.lastKey() + 1);
+        changeIfLocked(() -> store.discardUploads(next));
+    }
+
+    @Override
+    Upload create(String key) throws IOException {
+        change(() -> upload = store.create(key));
+        return new Upload() {
+            @Override
+            public void write(byte[] bytes) throws IOException {
+                change(() -> Objects.requireNonNull(upload).write(bytes));
+            }
+
+            @Override
+            public void commit() throws IOException {
+                changeIfLocked(() -> Objects.requireNonNull(upload).commit());
+            }
+
+            @Override
+            public void close() throws IOException {
+                change(BucketLocation.this::closeUpload);
+            }
+        };
+    }
+
+    private void closeUpload() throws IOException {
+        Upload open = upload;
+        upload = null;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    @Override
+    void replace(String key, byte[] bytes) throws IOException {
+        changeIfLocked(() -> store.replace(key, bytes));
+    }
+
+    @Override
+    void delete(String key) throws IOException {
+        changeIfLocked(() -> store.delete(key));
+    }
+
+    /** An operator may have taken a paused command for a dead one. */
+    private void changeIfLocked(Change change) throws IOException {
+        change(
+                () -> {
+                    if (lock == null || lock.describe().isEmpty()) {
+                        throw new IOException("the lock of this command was removed");
+                    }
+                    change.run();
+                });
+    }
+
+    private void change(Change change) throws IOException {
+        changing.lock();
+        try {
+            if (isReleased) {
+                throw new InterruptedIOException("the command was interrupted");
+            }
+            change.run();
+        } finally {
+            changing.unlock();
+        }
+    }
+
+    /** Ends all changes, and deletes the lock. Any thread may call it, also repeatedly. */
+    void release() {
+        // At the prompt, Ctrl-C interrupts the thread, which would fail the requests below.
+        boolean wasInterrupted = Thread.interrupted();
+        try {
+            if (!changing.tryLock(RELEASE_SECONDS_MAX, TimeUnit.SECONDS)) {
+                throw new IOException("a request is still in flight");
+            }
+            try {
+                isReleased = true;
+                deleteLock();
+            } finally {
+                changing.unlock();
+            }
+        } catch (IOException | InterruptedException failure) {
+            wasInterrupted |= failure instanceof InterruptedException;
+            streams.err()
+                    .printf(
+                            "Warning: %s may still be locked (%s). Run 'walrus snapshot unlock %s'.%n",
+                            this,
+                            Objects.requireNonNullElse(failure.getMessage(), "interrupted"),
+                            this);
+        } finally {
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private void deleteLock() throws IOException {
+        try {
+            closeUpload();
+        } catch (IOException leftBehind) {
+            // The next backup or prune discards it.
+        }
+        BucketLock own = lock;
+        lock = null;
+        if (own != null) {
+            own.delete();
+        }
+    }
+
+    @Override
+    boolean isRemote() {
+        return true;
+    }
+
+    @Override
+    boolean isDamage(IOException failure) {
+        return false;
+    }
+
+    @Override
+    String nameOf(String key) {
+        return location.replaceFirst("/*(\\?.*)?$", "") + "/" + key;
+    }
+
+    @Override
+    public String toString() {
+        return location;
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (store;
+                atSignal) {
+            release();
+        }
+    }
+}

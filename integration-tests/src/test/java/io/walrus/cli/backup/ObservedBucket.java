@@ -1,0 +1,121 @@
+package io.walrus.cli.backup;
+
+import io.walrus.internal.store.DirectoryStore;
+import io.walrus.internal.store.ObjectStore;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Wraps a directory so that the backup commands treat it as a bucket, and lets a test count and
+ * fail its requests.
+ */
+public final class ObservedBucket implements ObjectStore {
+
+    /** Is given each request as its verb and key. */
+    public interface Fault {
+        Fault NONE = request -> {};
+
+        void at(String request) throws IOException;
+    }
+
+    public final List<String> requests = new CopyOnWriteArrayList<>();
+    public volatile Fault before = Fault.NONE;
+
+    /** Fails a change that has taken effect. */
+    public volatile Fault after = Fault.NONE;
+
+    final AtomicLong readBytes = new AtomicLong();
+    final AtomicBoolean garblesNextRead = new AtomicBoolean();
+
+    private final DirectoryStore files;
+
+    public ObservedBucket(Path dir) {
+        files = new DirectoryStore(dir);
+    }
+
+    private void send(String request) throws IOException {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new InterruptedIOException(request);
+        }
+        requests.add(request);
+        before.at(request);
+    }
+
+    @Override
+    public Upload create(String key) throws IOException {
+        send("begin " + key);
+        Upload upload = files.create(key);
+        return new Upload() {
+            private boolean isCommitted;
+
+            @Override
+            public void write(byte[] bytes) throws IOException {
+                upload.write(bytes);
+                after.at("write " + key);
+            }
+
+            @Override
+            public void commit() throws IOException {
+                send("commit " + key);
+                upload.commit();
+                isCommitted = true;
+                after.at("commit " + key);
+            }
+
+            @Override
+            public void close() throws IOException {
+                upload.close();
+                // A lock is too small for a multipart upload, so it cannot leave one behind.
+                if (!isCommitted && !key.startsWith(BucketLock.PREFIX)) {
+                    files.replace(key + ".tmp", new byte[0]);
+                    send("abort " + key);
+                    files.discardUploads(key);
+                }
+            }
+        };
+    }
+
+    @Override
+    public void replace(String key, byte[] bytes) throws IOException {
+        send("replace " + key);
+        files.replace(key, bytes);
+        after.at("replace " + key);
+    }
+
+    @Override
+    public byte[] read(String key, long position, int length) throws IOException {
+        send("read " + key);
+        byte[] bytes = files.read(key, position, length);
+        readBytes.addAndGet(bytes.length);
+        if (garblesNextRead.getAndSet(false)) {
+            bytes[0] ^= 1;
+        }
+        return bytes;
+    }
+
+    @Override
+    public List<Item> list(String prefix) throws IOException {
+        send("list " + prefix);
+        return files.list(prefix);
+    }
+
+    @Override
+    public void delete(String key) throws IOException {
+        send("delete " + key);
+        files.delete(key);
+        after.at("delete " + key);
+    }
+
+    @Override
+    public void close() {}
+
+    @Override
+    public String toString() {
+        return "s3://bucket/backup";
+    }
+}
