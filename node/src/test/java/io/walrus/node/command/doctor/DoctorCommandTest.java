@@ -2,11 +2,13 @@ package io.walrus.node.command.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
 import io.walrus.node.command.DoctorCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -18,6 +20,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
@@ -112,6 +115,60 @@ class DoctorCommandTest {
                 .containsPattern("(?m)^hurts +objects +cannot write")
                 .containsPattern("(?m)^note +objects .*does not exist");
         assertThat(store).isEmptyDirectory();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "404, NoSuchBucket",
+        "403, InvalidAccessKeyId",
+        "400, AuthorizationHeaderMalformed"
+    })
+    void reportsWhyABucketRefusesWithoutShowingTheSecret(int status, String code)
+            throws IOException {
+        byte[] error =
+                ("<Error><Code>" + code + "</Code></Error>").getBytes(StandardCharsets.UTF_8);
+        HttpServer server =
+                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext(
+                "/",
+                exchange -> {
+                    try (exchange) {
+                        exchange.getRequestBody().readAllBytes();
+                        exchange.sendResponseHeaders(status, error.length);
+                        exchange.getResponseBody().write(error);
+                    }
+                });
+        server.start();
+        environment =
+                Map.of(
+                        "HOME",
+                        directory.toString(),
+                        "AWS_ENDPOINT_URL",
+                        "http://127.0.0.1:" + server.getAddress().getPort(),
+                        "AWS_REGION",
+                        "us-east-1",
+                        "AWS_ACCESS_KEY_ID",
+                        "walrustest",
+                        "AWS_SECRET_ACCESS_KEY",
+                        "madeupsecret",
+                        "AWS_EC2_METADATA_DISABLED",
+                        "true");
+        try {
+            assertThat(
+                            doctor(
+                                    "--data-dir=" + directory,
+                                    "--client-port=0",
+                                    "--raft-port=0",
+                                    "--object-store=s3://bucket/a"))
+                    .isEqualTo(1);
+            assertThat(doctor("--object-store=s3://walrustest:madeupsecret@bucket/a")).isEqualTo(2);
+        } finally {
+            server.stop(0);
+        }
+
+        assertThat(text() + err.toString(StandardCharsets.UTF_8))
+                .containsPattern("(?m)^hurts +objects .*" + code)
+                .doesNotContain("madeupsecret");
     }
 
     @Test
