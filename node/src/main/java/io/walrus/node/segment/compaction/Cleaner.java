@@ -164,6 +164,11 @@ public final class Cleaner {
         ticker.request();
     }
 
+    /** Returns for how much longer a partition is paused. */
+    public long pausedMillis(StoredTopic partition) {
+        return paused.getOrDefault(partition, Pauses.NONE).remainingMillis(clock.monotonicMillis());
+    }
+
     public synchronized CleanerReport report() {
         return running == null ? finished : finished.plus(running.report());
     }
@@ -271,9 +276,7 @@ public final class Cleaner {
         if (!mayBeDue(topic)) {
             return AFTER_A_CHANGE;
         }
-        waitMillis =
-                paused.getOrDefault(StoredTopic.of(topic), Pauses.NONE)
-                        .remainingMillis(clock.monotonicMillis());
+        waitMillis = pausedMillis(StoredTopic.of(topic));
         if (waitMillis > 0 || !clock.isConfirmed()) {
             return in(Math.max(waitMillis, RETRY_MILLIS_MIN));
         }
@@ -439,7 +442,7 @@ public final class Cleaner {
                 segment ->
                         !segment.isGivenUp()
                                 && segment.remote().isEmpty()
-                                && !mayHaveUncountedEntries(view, segment)
+                                && !OldSegments.mayHaveUncountedEntries(view, segment)
                                 && (compacts || ready.containsAll(segment.holders(view))),
                 options.mergedBytesMax(),
                 compacts ? Optional.empty() : Optional.of(options.old()),
@@ -465,11 +468,6 @@ public final class Cleaner {
                             }
                         });
         return ready;
-    }
-
-    /** A segment that was counted as empty without its leader must keep its number for it. */
-    private static boolean mayHaveUncountedEntries(ClusterMetadata view, SegmentMetadata segment) {
-        return segment.isSealedEmpty() && segment.size().isEmpty() && segment.isLeaderLost(view);
     }
 
     /** Returns 0 if no holder is live. */

@@ -7,7 +7,7 @@ package io.walrus.node.segment.compaction;
  * @param mergedBytesMax the uncompressed size up to which neighbouring segments are merged
  * @param bytesPerSecond the highest rate at which entries are rewritten while the node takes
  *     appends; they are scanned four times as fast. An idle node is not throttled
- * @param old when the segments of topics without compaction are merged
+ * @param old when the segments of topics without compaction are merged or folded
  */
 public record CleanerOptions(
         int keysMax, long mergedBytesMax, long bytesPerSecond, OldSegments old) {

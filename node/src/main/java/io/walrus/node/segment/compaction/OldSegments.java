@@ -1,5 +1,6 @@
 package io.walrus.node.segment.compaction;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
@@ -10,10 +11,14 @@ import io.walrus.node.segment.retention.RetentionPlan;
 import io.walrus.node.storage.write.SegmentLimits;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
- * Chooses the runs of old segments that are merged in a topic without compaction. Pure.
+ * Chooses the runs of old segments that are merged in a topic without compaction, or folded in a
+ * tiered one. Pure.
  *
  * <p>Retention removes whole segments, and its rule may be set years later. A run therefore has at
  * most a quarter of the entries, bytes and time that follow it, which is the excess that any rule
@@ -31,6 +36,11 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
     /** Limits the size of the command that publishes a run. */
     static final int PARTS_MAX = 4_096;
 
+    /**
+     * Limits the size of the command that unfolds a run, which has at most one piece for each part.
+     */
+    public static final int FOLDED_PARTS_MAX = 1_024;
+
     /** Rewriting a large segment is costly, and most topics remove theirs within a week. */
     private static final long LARGE_AGE_MILLIS = TimeUnit.DAYS.toMillis(8);
 
@@ -44,6 +54,12 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
 
     /** A larger segment is not rewritten just to take in much smaller ones. */
     private static final long CHEAP_BYTES_MAX = 1 << 20;
+
+    private enum Method {
+        REWRITE,
+        /** No entry is copied, so neither the size nor the age of a segment matters. */
+        FOLD
+    }
 
     /** The sum of some neighbouring segments. */
     private static final class Total {
@@ -67,7 +83,7 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
     }
 
     /** A quick check that spares most partitions a plan. */
-    boolean mayBeDueIn(TopicMetadata topic) {
+    public boolean mayBeDueIn(TopicMetadata topic) {
         return topic.segments().size() > newestKept + surplusMin;
     }
 
@@ -81,7 +97,45 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
     }
 
     boolean isDue(Facts facts, int count) {
-        return allRunsOf(facts, count).stream().mapToInt(run -> run.size() - 1).sum() >= surplusMin;
+        return savesEnough(allRunsOf(facts, count, Method.REWRITE));
+    }
+
+    private boolean savesEnough(List<List<SegmentMetadata>> runs) {
+        return runs.stream().mapToInt(run -> run.size() - 1).sum() >= surplusMin;
+    }
+
+    /**
+     * Returns the runs to fold, or none if they would save too little. Each begins with entries.
+     *
+     * @param sizes by segment number
+     */
+    public List<List<SegmentMetadata>> foldsOf(
+            TopicMetadata topic,
+            RetentionRule rule,
+            Map<Integer, SegmentSize> sizes,
+            Predicate<SegmentMetadata> isFoldable,
+            long nowMillis) {
+        var facts =
+                new Facts(
+                        topic,
+                        rule,
+                        sizes,
+                        isFoldable,
+                        isFoldable,
+                        0,
+                        Optional.of(this),
+                        nowMillis);
+        List<List<SegmentMetadata>> runs =
+                allRunsOf(facts, topic.segments().size() - 1, Method.FOLD).stream()
+                        .map(run -> run.stream().dropWhile(SegmentMetadata::isSealedEmpty).toList())
+                        .filter(run -> run.size() > 1)
+                        .toList();
+        return savesEnough(runs) ? runs : List.of();
+    }
+
+    /** A segment that was counted as empty without its leader must keep its number for it. */
+    public static boolean mayHaveUncountedEntries(ClusterMetadata view, SegmentMetadata segment) {
+        return segment.isSealedEmpty() && segment.size().isEmpty() && segment.isLeaderLost(view);
     }
 
     /**
@@ -90,7 +144,7 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
     List<List<SegmentMetadata>> runsOf(Facts facts, int count) {
         var runs = new ArrayList<List<SegmentMetadata>>();
         long bytes = 0;
-        for (List<SegmentMetadata> run : allRunsOf(facts, count)) {
+        for (List<SegmentMetadata> run : allRunsOf(facts, count, Method.REWRITE)) {
             if (bytes < bytesMax) {
                 runs.add(run);
             }
@@ -103,7 +157,7 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
      * Returns the runs among the first {@code count} segments. The newest comes first, because it
      * is the cheapest, and so that old damage does not stop all later merges.
      */
-    private List<List<SegmentMetadata>> allRunsOf(Facts facts, int count) {
+    private List<List<SegmentMetadata>> allRunsOf(Facts facts, int count, Method method) {
         List<SegmentMetadata> all = facts.topic().segments();
         var runs = new ArrayList<List<SegmentMetadata>>();
         var newer = new Total();
@@ -112,7 +166,7 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
             int length =
                     end > Math.min(count, all.size() - newestKept)
                             ? 1
-                            : Math.max(1, lengthBefore(facts, end, newer));
+                            : Math.max(1, lengthBefore(facts, end, newer, method));
             List<SegmentMetadata> run = all.subList(end - length, end);
             if (length > 1 && !run.stream().allMatch(SegmentMetadata::isSealedEmpty)) {
                 runs.add(run);
@@ -123,7 +177,7 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
         return runs;
     }
 
-    private int lengthBefore(Facts facts, int end, Total newer) {
+    private int lengthBefore(Facts facts, int end, Total newer, Method method) {
         List<SegmentMetadata> all = facts.topic().segments();
         var run = new Total();
         for (int length = 0; length < end; length++) {
@@ -132,9 +186,15 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
             boolean outweighs =
                     length > 0 && size.bytes() > Math.max(CHEAP_BYTES_MAX, 2 * run.bytes);
             run.add(segment, size);
-            if (outweighs
+            boolean isAffordable =
+                    method == Method.FOLD
+                            ? run.parts <= FOLDED_PARTS_MAX
+                            : !outweighs
+                                    && run.parts <= PARTS_MAX
+                                    && run.bytes <= bytesMax
+                                    && isOld(facts, segment, all.size() - end + length);
+            if (!isAffordable
                     || MergePlan.crossesRestore(segment, all.get(end - 1))
-                    || !isOld(facts, segment, all.size() - end + length)
                     || !isMergeable(facts, segment)
                     || !fits(facts, run, newer)) {
                 return length;
@@ -150,11 +210,9 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
                 && facts.isMergeable().test(segment);
     }
 
-    private boolean fits(Facts facts, Total run, Total newer) {
+    private static boolean fits(Facts facts, Total run, Total newer) {
         RetentionRule rule = facts.rule();
-        return run.parts <= PARTS_MAX
-                && run.offsets <= Integer.MAX_VALUE
-                && run.bytes <= bytesMax
+        return run.offsets <= Integer.MAX_VALUE
                 && isSmallPart(run.entries, newer.entries, rule.entries())
                 && isSmallPart(run.bytes, newer.bytes, rule.bytes())
                 && isSmallPart(

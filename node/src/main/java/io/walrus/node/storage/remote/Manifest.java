@@ -1,13 +1,20 @@
 package io.walrus.node.storage.remote;
 
+import io.walrus.metadata.FoldCommand;
 import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.codec.MetadataFormatException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
@@ -17,6 +24,9 @@ import java.util.zip.GZIPOutputStream;
  * versioned document of {@link MetadataCodec} in a gzip member, which supplies the checksum.
  */
 public record Manifest(List<Piece> pieces) {
+    /** With more aborted transactions in each piece, {@link #unfolding} could exceed a proposal. */
+    public static final int ABORTED_MAX = 24;
+
     private static final String NAME = "manifest";
     private static final int BYTES_MAX = 16 << 20;
 
@@ -30,6 +40,68 @@ public record Manifest(List<Piece> pieces) {
 
     public Manifest {
         pieces = List.copyOf(pieces);
+    }
+
+    /**
+     * Lists the pieces of a run of offloaded and empty segments.
+     *
+     * @param folded the manifests of those that are already folded, by segment number
+     */
+    public static Manifest of(
+            TopicMetadata topic, List<SegmentMetadata> run, Map<Integer, Manifest> folded) {
+        var pieces = new ArrayList<Piece>();
+        long start = 0;
+        for (SegmentMetadata input : run) {
+            if (input.remote().filter(RemoteCopy::isManifest).isPresent()) {
+                for (Piece piece : Objects.requireNonNull(folded.get(input.number())).pieces()) {
+                    pieces.add(
+                            new Piece(
+                                    piece.number(),
+                                    start + piece.start(),
+                                    piece.size(),
+                                    piece.copy()));
+                }
+            } else if (!input.isSealedEmpty()) {
+                SegmentSize size = input.size().orElse(SegmentSize.EMPTY);
+                var counted =
+                        new SegmentSize(
+                                input.count().orElseThrow(),
+                                size.bytes(),
+                                size.oldestMillis(),
+                                size.newestMillis());
+                pieces.add(
+                        new Piece(
+                                input.number(),
+                                start,
+                                counted,
+                                FoldCommand.Fold.copyOf(topic, input)));
+            }
+            start += input.count().orElseThrow();
+        }
+        return new Manifest(pieces);
+    }
+
+    /** Returns false if an intact manifest is evidently that of another segment. */
+    public boolean describes(SegmentMetadata segment) {
+        return !pieces.isEmpty()
+                && pieces.get(0).number() == segment.number()
+                && pieces.stream().mapToLong(piece -> piece.size().entries()).sum()
+                        == segment.count().orElseThrow()
+                && pieces.stream().mapToLong(piece -> piece.copy().bytes()).sum()
+                        == segment.remote().orElseThrow().bytes();
+    }
+
+    /** Returns the command that gives each piece a segment of its own. */
+    public FoldCommand.Unfold unfolding(SegmentId segment, String key) {
+        return new FoldCommand.Unfold(
+                segment,
+                key,
+                pieces.stream()
+                        .map(
+                                piece ->
+                                        new FoldCommand.Output(
+                                                piece.number(), piece.size(), piece.copy()))
+                        .toList());
     }
 
     public byte[] encode() throws IOException {

@@ -29,6 +29,7 @@ final class OldSegmentsTest {
     private RetentionRule rule = RetentionRule.EVERYTHING;
     private int hours;
     private int restored;
+    private boolean folds;
     private long rewrittenEntries;
 
     @Test
@@ -100,12 +101,31 @@ final class OldSegmentsTest {
         assertThat(sealed.get(1)).isEqualTo(shortened);
     }
 
+    @Test
+    void foldingIgnoresSizeAndAgeButKeepsTheBoundaries() {
+        folds = true;
+        restored = 10;
+        age(5 * 24, 1 << 30);
+        assertThat(sealed.size()).isLessThan(70);
+
+        age(10_000, 1 << 30);
+
+        assertThat(sealed).hasSizeLessThan(100).map(SegmentMetadata::number).startsWith(1, 11);
+        assertThat(sealed.stream().mapToInt(one -> one.parts().size()).max().orElseThrow())
+                .isBetween(OldSegments.FOLDED_PARTS_MAX / 2, OldSegments.FOLDED_PARTS_MAX);
+    }
+
     /** Seals a segment each hour, and carries out the plan once a day. */
     private void age(int count, long bytes) {
         for (int i = 0; i < count; i++) {
             sealed.add(segment(++hours, OptionalLong.of(ENTRIES)));
             sizes.put(hours, new SegmentSize(ENTRIES, bytes, (hours - 1) * HOUR + 1, hours * HOUR));
-            if (hours % 24 == 0) {
+            if (hours % 24 == 0 && folds) {
+                CompactionPlan.Facts facts = plan().facts();
+                OldSegments.DEFAULTS
+                        .foldsOf(facts.topic(), rule, sizes, one -> true, facts.nowMillis())
+                        .forEach(run -> merge(facts, run));
+            } else if (hours % 24 == 0) {
                 CompactionPlan plan = plan();
                 while (plan.isDue()) {
                     CompactionPlan.Facts facts = plan.facts();
