@@ -441,7 +441,9 @@ public final class DataPlaneWiring {
                                 appends::checkpointProducers,
                                 load,
                                 memory.budget(NodeMemory.Use.READ_AHEAD).limitBytes() / 2,
-                                scheduler));
+                                scheduler),
+                        cleaning.old(),
+                        cleaner::pausedMillis);
         this.maintenance =
                 new Maintenance(
                         metadata,

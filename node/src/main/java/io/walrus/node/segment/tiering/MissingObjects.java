@@ -5,7 +5,6 @@ import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TieringCommand;
-import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Ticker;
@@ -13,9 +12,9 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 
 /**
  * Checks the objects that are marked as missing again, and records those that are back, even if
@@ -120,21 +119,9 @@ final class MissingObjects {
         RemoteCopy copy = row.remote().orElseThrow();
         CompletionStage<Boolean> checked =
                 copy.isManifest()
-                        ? isManifestIntact(copy)
+                        ? node.manifestOf(row).thenApply(Optional::isPresent)
                         : transfers.isIntact(copy, row.count().orElseThrow(), true);
         return checked.thenCompose(isIntact -> record(id, copy, isIntact));
-    }
-
-    /** A single mismatch may be a fault of the network, so it is confirmed. */
-    private CompletionStage<Boolean> isManifestIntact(RemoteCopy copy) {
-        Supplier<CompletionStage<Boolean>> attempt =
-                () ->
-                        node.read(copy.key(), 0, copy.tailBytes())
-                                .thenApply(bytes -> Manifest.decode(bytes).isPresent());
-        return attempt.get()
-                .thenCompose(
-                        isIntact ->
-                                isIntact ? CompletableFuture.completedStage(true) : attempt.get());
     }
 
     /**

@@ -4,15 +4,19 @@ import io.walrus.internal.store.StoreException;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.replica.AppendLoad;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.storage.remote.RemoteStore.Lane;
 import io.walrus.node.task.Scheduler;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -76,6 +80,27 @@ public record TieringNode(
                                 StoreException.is(StoreException.Kind.NOT_FOUND, failure)
                                         ? CompletableFuture.completedStage(new byte[0])
                                         : CompletableFuture.failedStage(failure));
+    }
+
+    /**
+     * Returns a folded segment's manifest, or empty if that is missing or damaged. A single
+     * mismatch may be a fault of the network, so it is confirmed.
+     */
+    CompletionStage<Optional<Manifest>> manifestOf(SegmentMetadata row) {
+        RemoteCopy copy = row.remote().orElseThrow();
+        Supplier<CompletionStage<Optional<Manifest>>> attempt =
+                () ->
+                        read(copy.key(), 0, copy.tailBytes())
+                                .thenApply(
+                                        bytes ->
+                                                Manifest.decode(bytes)
+                                                        .filter(one -> one.describes(row)));
+        return attempt.get()
+                .thenCompose(
+                        found ->
+                                found.isPresent()
+                                        ? CompletableFuture.completedStage(found)
+                                        : attempt.get());
     }
 
     CompletionStage<Void> delete(String key) {

@@ -4,9 +4,12 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
+import io.walrus.node.segment.compaction.OldSegments;
+import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Ticker;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToLongFunction;
 
 /** A node's background work for the object store. Any thread may call; nothing blocks. */
 public final class TieringWork {
@@ -17,15 +20,21 @@ public final class TieringWork {
     private final LocalRetention retention;
     private final MissingObjects missing;
     private final GarbageDeletion garbage;
+    private final Folder folder;
     private volatile boolean hasStore;
 
-    public TieringWork(TieringNode node) {
+    /**
+     * @param pausedMillis for how much longer a backup needs the segments of a partition unchanged
+     */
+    public TieringWork(
+            TieringNode node, OldSegments old, ToLongFunction<StoredTopic> pausedMillis) {
         this.transfers = new Transfers(node);
         this.uploads = new Uploads(node);
         this.uploader = new Uploader(node, uploads, transfers);
         this.retention = new LocalRetention(node, transfers);
         this.missing = new MissingObjects(node, transfers);
         this.garbage = new GarbageDeletion(node);
+        this.folder = new Folder(node, uploads, old, pausedMillis);
     }
 
     public Uploads uploads() {
@@ -38,7 +47,8 @@ public final class TieringWork {
                 uploader.ticker(),
                 retention.ticker(),
                 missing.ticker(),
-                garbage.ticker());
+                garbage.ticker(),
+                folder.ticker());
     }
 
     /** Takes one change at a time. */
@@ -56,6 +66,7 @@ public final class TieringWork {
         for (String name : change.topics().filter(some -> hasStore).orElseGet(all::keySet)) {
             uploader.onChange(view, name);
             retention.onChange(view, name);
+            folder.onChange(view, name);
             missing.onChange(view, name);
         }
         hasStore = true;
@@ -65,5 +76,6 @@ public final class TieringWork {
     public void stop() {
         transfers.stop();
         garbage.stop();
+        folder.stop();
     }
 }

@@ -22,6 +22,7 @@ import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.segment.replica.AppendLoad;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.StorageObserver;
@@ -77,6 +78,7 @@ final class TieredNodes implements AutoCloseable {
     Fault fault = (node, request) -> {};
     boolean savesProducers = true;
     long appendedBytesPerStep;
+    long pausedMillis;
 
     private final ManualScheduler timers = new ManualScheduler();
     private final List<SegmentStore> stores = new ArrayList<>();
@@ -85,6 +87,10 @@ final class TieredNodes implements AutoCloseable {
     private long appendedBytes;
 
     TieredNodes(Path dir, int count) throws IOException {
+        this(dir, count, OldSegments.DEFAULTS);
+    }
+
+    TieredNodes(Path dir, int count, OldSegments old) throws IOException {
         timers.advance(START_MILLIS);
         objects = new DirectoryStore(dir.resolve("objects"));
         objects.create(RemoteStore.markerOf("own"), new byte[1]);
@@ -92,7 +98,7 @@ final class TieredNodes implements AutoCloseable {
         for (int id = 1; id <= count; id++) {
             register(id, 1);
             live.add(id);
-            start(dir.resolve("node-" + id), id);
+            start(dir.resolve("node-" + id), id, old);
         }
         apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.SAFEGUARDS));
         apply(new TieringCommand.UseObjectStore("objects", "own"));
@@ -106,7 +112,7 @@ final class TieredNodes implements AutoCloseable {
                         boot == 1 ? "" : "store-" + id));
     }
 
-    private void start(Path dir, int id) {
+    private void start(Path dir, int id, OldSegments old) {
         var options =
                 new StorageOptions(
                         dir,
@@ -142,7 +148,9 @@ final class TieredNodes implements AutoCloseable {
                                 this::checkpoint,
                                 new AppendLoad(timers, () -> appendedBytes),
                                 16 << 20,
-                                timers));
+                                timers),
+                        old,
+                        partition -> pausedMillis);
         started.tickers().forEach(ticker -> ticker.start(timers, 500));
         stores.add(store);
         work.add(started);

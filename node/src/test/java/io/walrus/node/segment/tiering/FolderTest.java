@@ -1,0 +1,157 @@
+package io.walrus.node.segment.tiering;
+
+import static io.walrus.node.segment.tiering.TieredNodes.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.node.segment.compaction.OldSegments;
+import io.walrus.node.storage.remote.Manifest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class FolderTest {
+    private static final int SEGMENTS = 20;
+
+    private TieredNodes nodes;
+
+    @BeforeEach
+    void offloadDuringAPause(@TempDir Path dir) throws IOException {
+        nodes = new TieredNodes(dir, 2, new OldSegments(2, 1, 1_000, 1));
+        nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_MILLIS, "0");
+        nodes.pausedMillis = 1;
+        seal(SEGMENTS);
+        assertThat(nodes.topic(TOPIC).segments())
+                .filteredOn(SegmentMetadata::isOffloaded)
+                .hasSize(SEGMENTS);
+        nodes.pausedMillis = 0;
+    }
+
+    @AfterEach
+    void stop() {
+        nodes.close();
+    }
+
+    @Test
+    void manifestsAreFoldedAgainAndOnlyReplacedOnesAreDeleted() throws IOException {
+        List<RemoteCopy> originals =
+                IntStream.rangeClosed(1, SEGMENTS).mapToObj(nodes::copy).toList();
+        String replaced = fold().remote().orElseThrow().key();
+
+        seal(SEGMENTS);
+        nodes.runFor(300_000);
+
+        var pieces = new ArrayList<RemoteCopy>();
+        for (SegmentMetadata segment : folded()) {
+            for (Manifest.Piece piece :
+                    Manifest.decode(nodes.objects.read(segment.remote().orElseThrow().key()))
+                            .orElseThrow()
+                            .pieces()) {
+                assertThat(segment.placeOf(piece.start()))
+                        .isEqualTo(new CursorPosition(piece.number(), 0));
+                pieces.add(piece.copy());
+            }
+        }
+        assertThat(pieces).containsAll(originals);
+        assertThat(nodes.keys()).hasSize(2 * SEGMENTS + folded().size()).doesNotContain(replaced);
+    }
+
+    @Test
+    void anotherNodeFoldsIfTheFirstIsDown() {
+        int responsible = 1 + Math.floorMod(TOPIC.hashCode(), 2);
+        nodes.live.remove(responsible);
+        nodes.stalled.add(responsible);
+
+        assertThat(fold().isUploaded()).isTrue();
+    }
+
+    @Test
+    void unfoldedSegmentsWaitForAReaderAndOnlyTheBadOneStaysAlone() throws IOException {
+        int number = fold().number();
+        mark(number);
+        nodes.runFor(50_000);
+        assertThat(nodes.copy(number).isManifest()).isFalse();
+        assertThat(nodes.row(number).isUploaded()).isTrue();
+
+        nodes.objects.delete(nodes.copy(number).key());
+        mark(number);
+        nodes.runFor(20_000);
+
+        assertThat(nodes.row(number).parts()).hasSize(1);
+        assertThat(nodes.copy(number + 1).isManifest()).isTrue();
+    }
+
+    @Test
+    void manifestIsLostOnlyInAWorkingStoreAndUntilItIsPutBack() throws IOException {
+        int number = fold().number();
+        String key = nodes.copy(number).key();
+        byte[] manifest = nodes.objects.read(key);
+        nodes.set(TOPIC, TopicSettings.REMOTE_STORAGE, "false");
+        nodes.objects.delete(key);
+        nodes.fault =
+                (node, request) -> {
+                    throw new IOException("the store is down");
+                };
+        mark(number);
+        nodes.runFor(30_000);
+        assertThat(nodes.copy(number).awaitsUnfolding()).isTrue();
+
+        nodes.fault = (node, request) -> {};
+        nodes.runFor(30_000);
+        assertThat(nodes.copy(number).isManifestLost()).isTrue();
+
+        nodes.objects.create(key, manifest);
+        nodes.runFor(300_000);
+        assertThat(nodes.row(number).isUploaded()).isTrue();
+    }
+
+    @Test
+    void wrongManifestIsNotCopiedIntoTheNextOne() throws IOException {
+        int number = fold().number();
+        nodes.objects.replace(
+                nodes.copy(number).key(),
+                nodes.objects.read(folded().get(folded().size() - 1).remote().orElseThrow().key()));
+
+        seal(SEGMENTS);
+
+        assertThat(nodes.copy(number).isManifestLost()).isTrue();
+        assertThat(folded()).anyMatch(segment -> segment.number() > SEGMENTS);
+    }
+
+    private void seal(int segments) {
+        IntStream.range(0, segments).forEach(i -> nodes.seal(TOPIC));
+        nodes.runFor(30_000);
+    }
+
+    /** Returns a folded segment with at least three pieces. */
+    private SegmentMetadata fold() {
+        nodes.runFor(5_000);
+        return folded().stream()
+                .filter(segment -> segment.parts().size() > 2)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private List<SegmentMetadata> folded() {
+        return nodes.topic(TOPIC).segments().stream()
+                .filter(one -> one.remote().filter(RemoteCopy::isManifest).isPresent())
+                .toList();
+    }
+
+    private void mark(int number) {
+        nodes.apply(
+                new TieringCommand.MarkCopy(
+                        new SegmentId(TOPIC, number), nodes.copy(number).key(), true));
+    }
+}
