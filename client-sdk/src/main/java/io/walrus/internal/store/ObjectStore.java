@@ -72,7 +72,7 @@ public interface ObjectStore extends Closeable {
     /** Durably deletes an object and its unfinished uploads, if there are any. */
     void delete(String key) throws IOException;
 
-    /** Deletes the unfinished uploads of a key that has no object, and that nobody is writing. */
+    /** Deletes the unfinished uploads of a key that has neither an object nor a writer. */
     default void discardUploads(String key) throws IOException {
         try {
             read(key, 0, 1);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a {@link DirectoryStore} does with the files and directories behind its objects. */
+/** What a {@link DirectoryStore} does with the files and directories that hold its objects. */
 final class DirectoryStoreFilesTest {
 
     private final Path root;
