@@ -27,7 +27,12 @@ record S3Location(String bucket, String prefix, Map<Parameter, String> parameter
         PATH_STYLE("true|false", "true or false"),
         SSE("AES256|aws:kms|aws:kms:dsse", "AES256, aws:kms or aws:kms:dsse"),
         SSE_KMS_KEY_ID("[\\w:/.-]{1,2048}", "a key's id, alias or ARN, without percent-encoding"),
-        TIMEOUT_SECONDS("[1-9][0-9]{0,3}", "a number from 1 to 9999");
+
+        /**
+         * A write may take six times as long, and must end within the ten minutes after which a
+         * node deletes an abandoned key.
+         */
+        TIMEOUT_SECONDS("[1-9]|[1-8][0-9]|90", "a number from 1 to 90");
 
         private final String pattern;
         private final String expected;

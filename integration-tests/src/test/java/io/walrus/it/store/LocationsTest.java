@@ -30,6 +30,7 @@ class LocationsTest {
         "s3://logs/a&secret=hunter2, parameters start with",
         "s3://logs/a/../b, prefix",
         "s3://logs?sse=hunter2, must be AES256",
+        "s3://logs?timeout-seconds=91, from 1 to 90",
         "s3://logs?sse=AES256&sse=aws:kms, twice",
         "s3://logs?sse-kms-key-id=a, needs sse=aws:kms"
     })
