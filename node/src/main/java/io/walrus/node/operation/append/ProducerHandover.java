@@ -290,11 +290,17 @@ final class ProducerHandover {
 
     private CompletionStage<Boolean> commit() {
         int previous = segment.number() - 1;
+        boolean isCovered = covered == previous && active == null;
+        boolean proposes = usesCheckpoints && (!isCovered || unblocksOffloading());
         ProducerHistory all = takeAll();
-        if (!usesCheckpoints || (covered == previous && active == null)) {
+        if (!proposes) {
             return CompletableFuture.completedStage(admitWith(ProducerHistoryFormat.encode(all)));
         }
-        byte[] bytes = encodeCurrent(all);
+        // The open segment may have producers that this handover cannot see, so none may expire.
+        byte[] bytes =
+                isCovered
+                        ? ProducerHistoryFormat.encode(all, node.extraBytesMax())
+                        : encodeCurrent(all);
         // If the proposal fails, the checkpoint may have changed.
         hasBegun = false;
         return metadata.propose(commandFor(ProducerCheckpoint.of(previous, bytes)))
@@ -310,6 +316,18 @@ final class ProducerHandover {
                             hasBegun = true;
                             return admitWith(bytes);
                         });
+    }
+
+    /**
+     * A segment stays local while the checkpoint lists it as unread, and an idle partition has no
+     * next checkpoint.
+     */
+    private boolean unblocksOffloading() {
+        ClusterMetadata view = metadata.view();
+        return base.isPresent()
+                && !added.isEmpty()
+                && view.featureLevel() >= FeatureLevel.SAFEGUARDS
+                && topicIn(view).filter(TopicMetadata::isTiered).isPresent();
     }
 
     /** Joins the producers that were known with those that have been read. */

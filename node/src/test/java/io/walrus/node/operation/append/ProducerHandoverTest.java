@@ -7,11 +7,13 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.PatchProducers;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.ProducerHistory;
@@ -21,6 +23,7 @@ import io.walrus.node.task.ManualScheduler;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
@@ -110,6 +113,26 @@ final class ProducerHandoverTest {
         assertThat(stored.knows(PRODUCER)).isTrue();
         assertThat(stored.lostSegment()).isEqualTo(1);
         assertThat(leader.admit(PRODUCER, true)).isEqualTo(new Admission.Granted(stored));
+    }
+
+    @Test
+    void idleTieredPartitionRecordsASegmentThatIsReadLate() {
+        createTwoSegments();
+        apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.SAFEGUARDS));
+        apply(
+                new PartitionCommand.ChangeSettings(
+                        TOPIC,
+                        topic().id(),
+                        new TreeMap<>(Map.of(TopicSettings.REMOTE_STORAGE, "true")),
+                        new TreeSet<>()));
+        handover(CompletableFuture.failedStage(new IllegalStateException("the node is down")))
+                .proceed();
+        assertThat(ProducerHistory.headOf(topic()).unread()).containsExactly(1);
+
+        handover(CompletableFuture.completedStage(oneProducer())).proceed();
+
+        assertThat(ProducerHistory.firstLackingIn(topic())).isEqualTo(2);
+        assertThat(ProducerHistory.checkpointOf(topic()).knows(PRODUCER)).isTrue();
     }
 
     private void createTwoSegments() {
