@@ -440,7 +440,7 @@ public final class DataPlaneWiring {
                                 liveNodes,
                                 appends::checkpointProducers,
                                 load,
-                                memory.budget(NodeMemory.Use.READ_AHEAD).limitBytes() / 2,
+                                memory.budget(NodeMemory.Use.READ_AHEAD),
                                 scheduler),
                         cleaning.old(),
                         cleaner::pausedMillis);

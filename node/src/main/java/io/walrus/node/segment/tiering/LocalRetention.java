@@ -6,7 +6,6 @@ import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
-import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
@@ -19,18 +18,14 @@ import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Ticker;
 import java.util.HashMap;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
  * Drops the replicas of uploaded segments that exceed their topic's local retention. A partition's
- * leader does this, one segment at a time, and only directly after it has found the object intact.
+ * leader does this, one segment at a time, and only directly after it has checked the object.
  *
  * <p>As in Kafka, -1 sets no limit, and -2 stands for the topic's whole retention. That removes a
  * segment altogether, so neither value offloads anything. Any thread may call; nothing blocks.
@@ -39,10 +34,6 @@ final class LocalRetention {
 
     private static final System.Logger LOG = System.getLogger(LocalRetention.class.getName());
 
-    /** For this long after its upload, only the end of an object is read again. */
-    private static final long VERIFIED_MILLIS = 60_000;
-
-    private static final int VERIFIED_KEYS_MAX = 4_096;
     private static final long RETRY_MILLIS = 2_000;
 
     /** The oldest segment that may be offloaded, or else the time until there is one. */
@@ -60,11 +51,6 @@ final class LocalRetention {
     private final SerialTask rounds = new SerialTask(this::offloadNext);
     private final FailureLog failures = new FailureLog(() -> "offloading a segment");
 
-    /** When the latest uploads ended, oldest first. The lock guards this and the next field. */
-    private final Map<String, Long> endedMillis = new LinkedHashMap<>();
-
-    private Set<String> uploading = Set.of();
-
     LocalRetention(TieringNode node, Transfers transfers) {
         this.node = node;
         this.transfers = transfers;
@@ -75,20 +61,6 @@ final class LocalRetention {
 
     Ticker ticker() {
         return turns.ticker();
-    }
-
-    synchronized void onChange(Tiering tiering) {
-        for (String key : uploading) {
-            if (!tiering.uploads().containsKey(key)) {
-                endedMillis.put(key, node.monotonicMillis());
-            }
-        }
-        uploading = tiering.uploads().keySet();
-        Iterator<String> oldest = endedMillis.keySet().iterator();
-        while (oldest.hasNext()
-                && (!isFresh(oldest.next()) || endedMillis.size() > VERIFIED_KEYS_MAX)) {
-            oldest.remove();
-        }
     }
 
     void onChange(ClusterMetadata view, String partition) {
@@ -190,19 +162,27 @@ final class LocalRetention {
     /** Otherwise the next idempotent append would have to read the producers from the store. */
     private boolean isInCheckpoint(String partition, SegmentMetadata row) {
         return row.generation() > 0
-                || row.number()
-                        < node.view()
-                                .topic(partition)
-                                .map(ProducerHistory::firstLackingIn)
-                                .orElse(0);
+                || node.view()
+                        .topic(partition)
+                        .filter(
+                                topic ->
+                                        !ProducerHistory.headOf(topic)
+                                                .unread()
+                                                .contains(row.number()))
+                        .flatMap(TopicMetadata::producers)
+                        .filter(checkpoint -> row.number() <= checkpoint.segment())
+                        .isPresent();
     }
 
-    /** A single mismatch may be a fault of the network, so it is confirmed. */
+    /**
+     * The upload has verified every byte, so only the summary and the index are read again. A
+     * single mismatch may be a fault of the network, so it is confirmed.
+     */
     private CompletionStage<Boolean> isIntact(SegmentMetadata row) {
         RemoteCopy copy = row.remote().orElseThrow();
         long count = row.count().orElseThrow();
         return transfers
-                .isIntact(copy, count, !isFresh(copy.key()))
+                .isIntact(copy, count, false)
                 .thenCompose(
                         isIntact ->
                                 isIntact
@@ -244,10 +224,5 @@ final class LocalRetention {
             failures.failed(partition + ": " + Refusals.of(failure).message());
         }
         return RETRY_MILLIS;
-    }
-
-    private synchronized boolean isFresh(String key) {
-        Long ended = endedMillis.get(key);
-        return ended != null && node.monotonicMillis() - ended < VERIFIED_MILLIS;
     }
 }

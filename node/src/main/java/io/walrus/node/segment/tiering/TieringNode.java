@@ -15,6 +15,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.storage.remote.RemoteStore.Lane;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
 import java.util.Optional;
 import java.util.Set;
@@ -28,7 +29,7 @@ import java.util.function.Supplier;
  *
  * @param liveNodes leaves out the draining nodes, although they may be running
  * @param checkpoint tries to bring the producer checkpoint up to the open segment
- * @param bufferBytesMax limits the buffers of concurrent uploads. One upload may always run
+ * @param memory the budget of which uploads take at most a quarter. One upload may always run
  */
 public record TieringNode(
         LeaseHolder self,
@@ -37,7 +38,7 @@ public record TieringNode(
         Supplier<Set<Integer>> liveNodes,
         Function<TopicMetadata, CompletionStage<Boolean>> checkpoint,
         AppendLoad load,
-        long bufferBytesMax,
+        MemoryBudget memory,
         Scheduler scheduler) {
 
     ClusterMetadata view() {

@@ -59,7 +59,6 @@ public final class TieringWork {
             return;
         }
         uploads.onChange(tiering);
-        retention.onChange(tiering);
         garbage.onChange(tiering);
         Map<String, TopicMetadata> all = view.topics();
         // Topics may have opted in before the cluster had a store.

@@ -9,6 +9,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.Reservation;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
@@ -18,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -62,8 +64,10 @@ final class Uploader {
     private final FailureLog failures = new FailureLog(() -> "uploading a sealed segment");
     private final Map<String, Map<StoredSegment, Candidate>> waiting = new HashMap<>();
 
-    /** The size of each running upload's buffer. */
-    private final Map<StoredSegment, Long> running = new ConcurrentHashMap<>();
+    private final Set<StoredSegment> running = ConcurrentHashMap.newKeySet();
+
+    /** The buffers of the running uploads. */
+    private final Reservation memory;
 
     /** A partition that keeps its turn until there is memory for its upload. */
     private Optional<String> chosen = Optional.empty();
@@ -73,6 +77,7 @@ final class Uploader {
         this.store = node.store();
         this.uploads = uploads;
         this.transfers = transfers;
+        this.memory = node.memory().newReservation();
         this.turns = new PartitionTurns(node, rounds::request);
     }
 
@@ -162,7 +167,7 @@ final class Uploader {
         StoredSegment segment = candidate.segment();
         TopicMetadata topic = segment.topic().knownIn(view).orElseThrow();
         SegmentMetadata row = segment.knownIn(view).orElseThrow();
-        return !running.containsKey(segment)
+        return !running.contains(segment)
                 && candidate.pause().remainingMillis() == 0
                 && view.tiering().orElseThrow().uploads().values().stream()
                         .noneMatch(
@@ -203,15 +208,19 @@ final class Uploader {
                                 .flatMap(SegmentMetadata::size)
                                 .map(SegmentSize::bytes)
                                 .orElse(BUFFER_BYTES));
-        long usedBytes = running.values().stream().mapToLong(Long::longValue).sum();
-        if (usedBytes > 0 && usedBytes + bytes > node.bufferBytesMax()) {
+        if (running.isEmpty()) {
+            memory.add(bytes);
+        } else if (memory.bytes() + bytes > node.memory().limitBytes() / 4
+                || !memory.tryAdd(bytes)) {
             return false;
         }
-        running.put(segment, bytes);
+        running.add(segment);
         Stages.onComplete(
                 uploads.run(segment, key -> transfers.write(topic, segment.number(), key)),
-                (isPublished, failure) ->
-                        ended(candidate, failure == null && isPublished, failure));
+                (isPublished, failure) -> {
+                    memory.remove(bytes);
+                    ended(candidate, failure == null && isPublished, failure);
+                });
         return true;
     }
 

@@ -3,11 +3,16 @@ package io.walrus.node.segment.tiering;
 import static io.walrus.node.segment.tiering.TieredNodes.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.metadata.PartitionCommand;
+import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.node.storage.producer.ProducerHistoryFormat;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -75,10 +80,27 @@ final class LocalRetentionTest {
         assertThat(nodes.row(1).isOffloaded()).isTrue();
     }
 
+    @Test
+    void unreadSegmentKeepsOnlyItselfLocal() {
+        nodes.store(1).replicas().foundDamage(nodes.seal(TOPIC), 0);
+        nodes.seal(TOPIC);
+        nodes.savesProducers = false;
+        byte[] history = ProducerHistoryFormat.encode(ProducerHistory.NONE.withUnread(1));
+        nodes.apply(
+                new PartitionCommand.CheckpointProducers(
+                        TOPIC, nodes.topic(TOPIC).id(), ProducerCheckpoint.of(2, history)));
+        nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_MILLIS, "0");
+
+        nodes.runFor(30_000);
+
+        assertThat(nodes.topic(TOPIC).segments())
+                .allMatch(row -> row.isOffloaded() == (row.number() == 2));
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void missingOrDamagedObjectIsUploadedAgainFirst(boolean isDamaged) throws IOException {
-        nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_MILLIS, isDamaged ? "90000" : "5000");
+        nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_MILLIS, "5000");
         nodes.seal(TOPIC);
         nodes.runFor(2_000);
         String key = nodes.copy(1).key();
@@ -86,7 +108,7 @@ final class LocalRetentionTest {
         nodes.objects.delete(key);
         if (isDamaged) {
             byte[] changed = intact.clone();
-            changed[40]++;
+            changed[changed.length - nodes.copy(1).tailBytes() / 2]++;
             nodes.objects.create(key, changed);
         }
 

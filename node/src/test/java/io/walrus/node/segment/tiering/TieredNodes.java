@@ -33,6 +33,7 @@ import io.walrus.node.storage.producer.ProducerHistoryFormat;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
@@ -72,6 +73,9 @@ final class TieredNodes implements AutoCloseable {
 
     /** The nodes whose requests to the store do not begin. */
     final Set<Integer> stalled = new TreeSet<>();
+
+    /** The budget of node 1. */
+    final MemoryBudget memory = new MemoryBudget(64 << 20);
 
     final List<String> requests = new ArrayList<>();
     final ObjectStore objects;
@@ -147,7 +151,7 @@ final class TieredNodes implements AutoCloseable {
                                 () -> live,
                                 this::checkpoint,
                                 new AppendLoad(timers, () -> appendedBytes),
-                                16 << 20,
+                                id == 1 ? memory : new MemoryBudget(memory.limitBytes()),
                                 timers),
                         old,
                         partition -> pausedMillis);

@@ -197,6 +197,38 @@ final class TransfersTest {
         assertThat(nodes.requests).containsExactly("commit", "read", "read");
     }
 
+    @Test
+    void offloadingTakesOneRequest() {
+        nodes.seal(TOPIC, noise(9, 1 << 20), 9);
+        nodes.runFor(120_000);
+        nodes.requests.clear();
+
+        nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_MILLIS, "0");
+        nodes.runFor(5_000);
+
+        assertThat(nodes.row(1).isOffloaded()).isTrue();
+        assertThat(nodes.requests).containsExactly("read");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0,2", "64,1"})
+    void uploadsReserveMemoryAndOneAlwaysRuns(long usedMebibytes, int running) {
+        nodes.memory.newReservation().add(usedMebibytes << 20);
+        nodes.stalled.add(1);
+        for (int i = 0; i < 3; i++) {
+            nodes.seal(TOPIC);
+        }
+
+        nodes.runFor(5_000);
+        assertThat(nodes.begun()).hasSize(running);
+        assertThat(nodes.memory.usedBytes()).isEqualTo((usedMebibytes + 8L * running) << 20);
+
+        nodes.stalled.clear();
+        nodes.runFor(5_000);
+        assertThat(nodes.row(3).isUploaded()).isTrue();
+        assertThat(nodes.memory.usedBytes()).isEqualTo(usedMebibytes << 20);
+    }
+
     private void pack(StoredSegment segment, List<ByteBuffer> entries, int format) {
         PackedWriter writer = writer(segment, entries.size(), format);
         var scan = new ProducerScan();
