@@ -128,9 +128,13 @@ final class AwsSettings {
     }
 
     private ProfileFileSupplier file(String variable, String name, ProfileFile.Type type) {
-        String home = variable("HOME").orElseGet(() -> System.getProperty("user.home"));
-        Path file = variable(variable).map(Path::of).orElseGet(() -> Path.of(home, ".aws", name));
-        if (!Files.exists(file)) {
+        Optional<String> home = variable("HOME").or(() -> variable("USERPROFILE"));
+        Path file =
+                variable(variable)
+                        .map(Path::of)
+                        .or(() -> home.map(dir -> Path.of(dir, ".aws", name)))
+                        .orElse(null);
+        if (file == null || !Files.exists(file)) {
             return ProfileFileSupplier.fixedProfileFile(ProfileFile.aggregator().build());
         }
         try {

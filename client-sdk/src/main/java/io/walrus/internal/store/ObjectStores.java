@@ -14,7 +14,7 @@ public final class ObjectStores {
     private ObjectStores() {}
 
     /** Returns whether a location is a path rather than a URL. */
-    public static boolean isDirectory(String location) {
+    private static boolean isDirectory(String location) {
         return !SCHEME.matcher(location).lookingAt();
     }
 
@@ -42,6 +42,9 @@ public final class ObjectStores {
             return new DirectoryStore(Path.of(location));
         }
         S3Location bucket = S3Location.parse(location);
+        // Maven leaves the SDK on the class path of a modular application that does not require it.
+        Module client = ObjectStores.class.getModule();
+        client.addReads(client.getClassLoader().getUnnamedModule());
         try {
             return S3Store.open(bucket, environment);
         } catch (NoClassDefFoundError missing) {

@@ -80,7 +80,7 @@ final class S3Errors {
         return text.substring(0, Math.min(text.length(), REASON_CHARS_MAX));
     }
 
-    /** Returns what an operator has to do, or nothing if the failure may end by itself. */
+    /** Returns what an operator has to do, or nothing if the failure may be temporary. */
     private static Optional<String> advice(AwsServiceException answer) {
         if (answer.isThrottlingException()) {
             return Optional.empty();

@@ -3,6 +3,7 @@ package io.walrus.it.store;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
@@ -20,6 +21,7 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -82,6 +84,23 @@ class S3RequestsTest {
         assertThat(authorization()).contains("fromfile", "/moon-1/");
         environment.put("AWS_PROFILE", "mistyped");
         assertThatThrownBy(this::authorization).hasMessageContaining("no such profile");
+    }
+
+    @Test
+    void openStoreUsesRotatedKeys() throws IOException {
+        String profile = "[default]\naws_secret_access_key = madeup\naws_access_key_id = ";
+        Path file = Files.writeString(dir.resolve("credentials"), profile + "first");
+        environment.remove("AWS_ACCESS_KEY_ID");
+        try (var store = open("")) {
+            store.create("a", new byte[1]);
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(
+                            () -> {
+                                Files.writeString(file, profile + "rotated");
+                                store.create("a", new byte[1]);
+                                assertThat(sent("Authorization")).contains("rotated");
+                            });
+        }
     }
 
     @Test

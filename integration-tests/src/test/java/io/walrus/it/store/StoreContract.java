@@ -82,6 +82,8 @@ abstract class StoreContract {
                         new ObjectStore.Item("a/b/c", 5),
                         new ObjectStore.Item("a/z + %20", 9));
         assertThat(store.list("")).hasSize(4);
+        assertThat(store.listChildren(""))
+                .containsExactly(new ObjectStore.Item("a/", 0), new ObjectStore.Item("ab", 2));
         assertThat(store.list("none/")).isEmpty();
         assertThat(store.listChildren("a/"))
                 .map(ObjectStore.Item::key)
@@ -109,6 +111,15 @@ abstract class StoreContract {
             other.commit();
         }
         assertThat(store.list("")).containsExactly(new ObjectStore.Item("ab", LARGE));
+    }
+
+    @Test
+    void discardedUploadCannotBeCommitted() throws IOException {
+        try (var upload = store.create("a")) {
+            upload.write(new byte[LARGE]);
+            store.discardUploads("a");
+            assertThatThrownBy(upload::commit).isInstanceOf(IOException.class);
+        }
     }
 
     @Test
