@@ -87,7 +87,6 @@ public final class DueTopics {
     public synchronized void endCheck(String topic, long deadlineMillis) {
         if (sleeping.containsKey(topic)) {
             Deadline before = sleeping.get(topic);
-            deadlines.remove(before);
             sleep(new Deadline(deadlineMillis, topic, before.endsAtAppend()));
         }
     }
@@ -98,7 +97,10 @@ public final class DueTopics {
     }
 
     private void sleep(Deadline deadline) {
-        sleeping.put(deadline.topic(), deadline);
+        Deadline before = sleeping.put(deadline.topic(), deadline);
+        if (before != null) {
+            deadlines.remove(before);
+        }
         deadlines.add(deadline);
     }
 }

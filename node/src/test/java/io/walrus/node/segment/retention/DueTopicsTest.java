@@ -9,6 +9,18 @@ class DueTopicsTest {
     private final DueTopics due = new DueTopics();
 
     @Test
+    void newDeadlineReplacesThatOfASleepingTopic() {
+        var topics = new DueTopics();
+        topics.beginCheck("a");
+        topics.endCheck("a", 10);
+
+        topics.beginCheck("a");
+        topics.endCheck("a", 20);
+
+        assertThat(topics.nextMillis()).isEqualTo(20);
+    }
+
+    @Test
     void topicSleepsUntilItsDeadline() {
         due.beginCheck("logs");
         due.endCheck("logs", 500);
