@@ -1,9 +1,8 @@
-package io.walrus.bench.aging;
+package io.walrus.bench;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.walrus.bench.Build;
 import io.walrus.bench.wire.LocalNodes;
 import io.walrus.bench.wire.Server;
 import io.walrus.client.WalrusClient;
@@ -32,53 +31,64 @@ import java.util.stream.IntStream;
  * The nodes of a row, numbered from 0, and a client that outlasts their restarts. Every request is
  * retried, so that one slow moment does not end a long run, and every wait has a limit.
  */
-final class AgingCluster implements Closeable {
-    static final String STREAMS = "walrus_log_streams";
+public final class BenchCluster implements Closeable {
+    public static final String STREAMS = "walrus_log_streams";
 
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final int RETRY_MILLIS = 20;
     private static final int POLL_MILLIS = 200;
 
+    /**
+     * What all clusters of a suite share.
+     *
+     * @param limit the longest wait for background work
+     */
+    public record Setup(Path dir, Path results, String jvmFlags, Duration limit) {}
+
     private final String name;
     private final int size;
-    private final AgingOptions options;
+    private final Setup setup;
     private final LocalNodes nodes;
     private final Map<String, String> environment = new HashMap<>();
     private final Vertx vertx = Vertx.vertx();
     private final WalrusClient client;
     private int histograms;
 
-    AgingCluster(String name, int size, AgingOptions options) throws IOException {
+    public BenchCluster(String name, int size, Setup setup) throws IOException {
         this.name = name;
         this.size = size;
-        this.options = options;
+        this.setup = setup;
         this.nodes =
-                new LocalNodes(Build.current(), size, options.dir, options.results.resolve(name));
-        this.client =
-                WalrusClient.create(
-                        vertx,
-                        new WalrusClientOptions()
-                                .setAddresses(addresses(nodes::clientPort))
-                                .setStoredOnce(false)
-                                .setStraightToLeaders(false)
-                                .setReconnectPauseMillisMin(RETRY_MILLIS)
-                                .setReconnectPauseMillisMax(RETRY_MILLIS));
+                new LocalNodes(Build.current(), size, setup.dir(), setup.results().resolve(name));
+        this.client = connect(vertx);
         set("XDG_CACHE_HOME", "/dev/null");
         set("WALRUS_WARM_UP", "0");
         setHeapMib(1024);
     }
 
+    /** Returns another client, which the caller must close. */
+    public WalrusClient connect(Vertx owner) {
+        return WalrusClient.create(
+                owner,
+                new WalrusClientOptions()
+                        .setAddresses(addresses(nodes::clientPort))
+                        .setStoredOnce(false)
+                        .setStraightToLeaders(false)
+                        .setReconnectPauseMillisMin(RETRY_MILLIS)
+                        .setReconnectPauseMillisMax(RETRY_MILLIS));
+    }
+
     /** Sets an environment variable for the nodes that start from now on. */
-    void set(String variable, String value) {
+    public void set(String variable, String value) {
         environment.put(variable, value);
     }
 
-    void setHeapMib(int mib) {
-        set("JDK_JAVA_OPTIONS", "-Xmx" + mib + "m -XX:+ExitOnOutOfMemoryError " + options.jvmFlags);
+    public void setHeapMib(int mib) {
+        set("JDK_JAVA_OPTIONS", "-Xmx" + mib + "m -XX:+ExitOnOutOfMemoryError " + setup.jvmFlags());
     }
 
     /** Starts all nodes, and waits until the cluster is healthy. */
-    void start() throws Exception {
+    public void start() throws Exception {
         for (int node = 0; node < size; node++) {
             launch(node);
         }
@@ -93,7 +103,7 @@ final class AgingCluster implements Closeable {
     }
 
     /** Starts a killed node, and returns once it is ready for clients. */
-    void restart(int node) throws IOException {
+    public void restart(int node) throws IOException {
         launch(node);
         awaitReady(node);
     }
@@ -120,7 +130,7 @@ final class AgingCluster implements Closeable {
         }
     }
 
-    void awaitHealthy() throws Exception {
+    public void awaitHealthy() throws Exception {
         retry(
                 () -> {
                     HealthReport health = call(WalrusClient::healthReport);
@@ -132,12 +142,12 @@ final class AgingCluster implements Closeable {
                 });
     }
 
-    void kill(int node) {
+    public void kill(int node) {
         nodes.server(node).kill();
     }
 
     /** Stops all nodes at once, and kills those that do not exit in time. */
-    void stop() {
+    public void stop() {
         processes().forEach(ProcessHandle::destroy);
         for (ProcessHandle process : processes()) {
             process.onExit().completeOnTimeout(process, 1, TimeUnit.MINUTES).join();
@@ -145,18 +155,18 @@ final class AgingCluster implements Closeable {
         nodes.killAll();
     }
 
-    List<ProcessHandle> processes() {
+    public List<ProcessHandle> processes() {
         return IntStream.range(0, size).mapToObj(node -> nodes.server(node).process()).toList();
     }
 
-    void requireRunning() {
+    public void requireRunning() {
         if (!processes().stream().allMatch(ProcessHandle::isAlive)) {
             throw new IllegalStateException(
-                    "a node of " + name + " has exited; see its log in " + options.results);
+                    "a node of " + name + " has exited; see its log in " + setup.results());
         }
     }
 
-    int metadataLeader() throws Exception {
+    public int metadataLeader() throws Exception {
         return retry(
                 () -> {
                     MetricsReport report = call(WalrusClient::metricsReport);
@@ -167,13 +177,13 @@ final class AgingCluster implements Closeable {
                 });
     }
 
-    <T> T call(Function<WalrusClient, Future<T>> request) {
+    public <T> T call(Function<WalrusClient, Future<T>> request) {
         return send(request).await();
     }
 
     /** Repeats a command until its reply is not an error. */
-    Future<Reply> ask(Command command) {
-        return send(sender -> sender.send(command).compose(AgingCluster::failIfError));
+    public Future<Reply> ask(Command command) {
+        return send(sender -> sender.send(command).compose(BenchCluster::failIfError));
     }
 
     private static Future<Reply> failIfError(Reply reply) {
@@ -183,7 +193,7 @@ final class AgingCluster implements Closeable {
     }
 
     /** Repeats a request until it succeeds. An append may therefore be stored more than once. */
-    <T> Future<T> send(Function<WalrusClient, Future<T>> request) {
+    public <T> Future<T> send(Function<WalrusClient, Future<T>> request) {
         Promise<T> result = Promise.promise();
         send(request, result, System.nanoTime());
         return result.future();
@@ -205,7 +215,7 @@ final class AgingCluster implements Closeable {
     }
 
     /** Repeats a step that fails with an IOException, as long as all nodes are running. */
-    <T> T retry(Callable<T> step) throws Exception {
+    public <T> T retry(Callable<T> step) throws Exception {
         long startNanos = System.nanoTime();
         while (true) {
             requireRunning();
@@ -220,7 +230,7 @@ final class AgingCluster implements Closeable {
         }
     }
 
-    void await(String what, Duration limit, Callable<Boolean> condition) throws Exception {
+    public void await(String what, Duration limit, Callable<Boolean> condition) throws Exception {
         long startNanos = System.nanoTime();
         while (!retry(condition)) {
             if (hasPassed(limit, startNanos)) {
@@ -230,26 +240,26 @@ final class AgingCluster implements Closeable {
         }
     }
 
-    void awaitCompression() throws Exception {
-        await("compression", options.limit, () -> sum("walrus_compression_pending_segments") == 0);
+    public void awaitCompression() throws Exception {
+        await("compression", setup.limit(), () -> sum("walrus_compression_pending_segments") == 0);
     }
 
     /** Returns the live heap of the node that has the most. */
-    double liveHeapMib() throws Exception {
+    public double liveHeapMib() throws Exception {
         histograms++;
         long bytes = 0;
         for (int node = 0; node < size; node++) {
             NodeProbe probe = probe(node);
             Path file =
-                    options.results.resolve(
-                            "%s-node%d-heap%d.txt".formatted(name, node + 1, histograms));
+                    setup.results()
+                            .resolve("%s-node%d-heap%d.txt".formatted(name, node + 1, histograms));
             bytes = Math.max(bytes, retry(() -> probe.liveHeapBytes(file)));
         }
         return bytes / (double) (1 << 20);
     }
 
     /** Adds up a metric over all nodes. */
-    long sum(String metric) throws Exception {
+    public long sum(String metric) throws Exception {
         long sum = 0;
         for (int node = 0; node < size; node++) {
             NodeProbe probe = probe(node);
@@ -258,15 +268,19 @@ final class AgingCluster implements Closeable {
         return sum;
     }
 
-    NodeProbe probe(int node) {
+    public Path dataDir(int node) {
+        return nodes.dataDir(node);
+    }
+
+    public NodeProbe probe(int node) {
         return new NodeProbe(nodes.server(node).process().pid(), nodes.httpPort(node));
     }
 
-    Vertx vertx() {
+    public Vertx vertx() {
         return vertx;
     }
 
-    KafkaClients kafka() {
+    public KafkaClients kafka() {
         return new KafkaClients(String.join(",", addresses(nodes::kafkaPort)));
     }
 
@@ -277,7 +291,7 @@ final class AgingCluster implements Closeable {
                 .toList();
     }
 
-    static boolean hasPassed(Duration time, long sinceNanos) {
+    public static boolean hasPassed(Duration time, long sinceNanos) {
         return System.nanoTime() - sinceNanos >= time.toNanos();
     }
 

@@ -7,6 +7,7 @@ import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
 import io.walrus.bench.servers.ServersBench;
 import io.walrus.bench.teams.TeamsBench;
+import io.walrus.bench.tiering.TieringBench;
 import io.walrus.bench.topics.TopicsBench;
 import io.walrus.bench.wire.WireBench;
 import java.io.IOException;
@@ -68,6 +69,9 @@ public final class EngineBench {
         }
         if (args.length > 0 && args[0].equals("teams")) {
             System.exit(TeamsBench.run(args, System.out, System.err));
+        }
+        if (args.length > 0 && args[0].equals("tiering")) {
+            System.exit(TieringBench.run(args, System.out, System.err));
         }
         BenchOptions options;
         try {

@@ -3,10 +3,10 @@ package io.walrus.bench;
 import io.walrus.bench.child.Findings;
 import io.walrus.bench.child.Task;
 import io.walrus.bench.engine.Engines;
+import io.walrus.bench.machine.Machine;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -55,9 +55,7 @@ final class RunDirectory {
     /** Disk space of everything that the engine has written, as the file system counts it. */
     long diskBytes() throws ChildProcessException {
         try {
-            Process du = new ProcessBuilder("du", "-s", "-B1", directory.toString()).start();
-            String text = new String(du.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            return Long.parseLong(text.split("\\s+")[0]);
+            return Machine.diskBytes(directory);
         } catch (IOException | NumberFormatException e) {
             throw new ChildProcessException("du could not tell the size of " + directory, e);
         }

@@ -1,12 +1,9 @@
 package io.walrus.bench.aging;
 
 import io.walrus.bench.Comparison;
-import io.walrus.bench.machine.Machine;
+import io.walrus.bench.Comparisons;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
@@ -33,24 +30,12 @@ public final class AgingBench {
             AgingOptions.ROWS.forEach(out::println);
             return 0;
         }
-        Path file =
-                Files.createDirectories(options.results)
-                        .resolve("aging-" + System.currentTimeMillis() + ".md");
-        String heading =
-                Machine.describe(options.dir) + "\nCommand: `" + String.join(" ", args) + "`\n";
-        out.print(heading);
-        Files.writeString(file, heading);
-        Machine.warnIfBusy(progress);
-        boolean isGood = true;
-        for (String row : options.rows) {
-            var comparison = new Comparison(row, progress);
-            comparison.attempt("the row", () -> measure(row, options, comparison));
-            out.print(comparison.table());
-            Files.writeString(file, comparison.table(), StandardOpenOption.APPEND);
-            isGood &= !comparison.hasFailed() && (!options.check || comparison.meetsTargets());
-        }
-        progress.println("written to " + file);
-        return isGood ? 0 : 1;
+        return new Comparisons(List.of(args), options.setup(), options.check)
+                .run(
+                        options.rows,
+                        (row, comparison) -> measure(row, options, comparison),
+                        out,
+                        progress);
     }
 
     private static void measure(String row, AgingOptions options, Comparison comparison)

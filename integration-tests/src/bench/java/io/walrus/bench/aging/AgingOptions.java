@@ -1,5 +1,8 @@
 package io.walrus.bench.aging;
 
+import static io.walrus.bench.Comparisons.number;
+
+import io.walrus.bench.BenchCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -72,6 +75,10 @@ final class AgingOptions {
         }
     }
 
+    BenchCluster.Setup setup() {
+        return new BenchCluster.Setup(dir, results, jvmFlags, limit);
+    }
+
     private void shrink() {
         rounds = 1;
         segments = List.of(100, 1_000);
@@ -121,13 +128,5 @@ final class AgingOptions {
                     name + " must be two numbers, the smaller one first, got '" + value + "'");
         }
         return sizes;
-    }
-
-    private static int number(String name, String value) {
-        if (!value.matches("[1-9]\\d{0,8}")) {
-            throw new IllegalArgumentException(
-                    name + " must be a whole number of at least 1, got '" + value + "'");
-        }
-        return Integer.parseInt(value);
     }
 }

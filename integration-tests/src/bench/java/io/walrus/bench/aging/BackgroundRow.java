@@ -1,6 +1,7 @@
 package io.walrus.bench.aging;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.bench.BenchCluster;
 import io.walrus.bench.Comparison;
 import io.walrus.bench.Comparison.Figure;
 import io.walrus.bench.Comparison.Side;
@@ -61,7 +62,7 @@ final class BackgroundRow {
 
     void run() throws Exception {
         results.nameSides("without", "during");
-        try (var cluster = new AgingCluster("background", NODES, options)) {
+        try (var cluster = new BenchCluster("background", NODES, options.setup())) {
             cluster.start();
             var archive = new NumberedTopic(cluster, "archive", NODES, ENTRY_BYTES);
             archive.fill(options.scrubbedMib, results);
@@ -72,7 +73,7 @@ final class BackgroundRow {
         }
     }
 
-    private void warmUp(AgingCluster cluster) throws Exception {
+    private void warmUp(BenchCluster cluster) throws Exception {
         try (var appends = steadyAppends(cluster)) {
             long startNanos = System.nanoTime();
             Duration time = options.window;
@@ -80,14 +81,14 @@ final class BackgroundRow {
                     "the warm-up",
                     time.plus(START_LIMIT),
                     () ->
-                            cluster.sum(AgingCluster.STREAMS) > 0
-                                    && AgingCluster.hasPassed(time, startNanos));
+                            cluster.sum(BenchCluster.STREAMS) > 0
+                                    && BenchCluster.hasPassed(time, startNanos));
             results.note("warmed up with " + appends.millisSince(startNanos).length + " appends");
         }
     }
 
     /** Until the pass has started, the nodes report the previous one. */
-    private static Work prepareScrub(AgingCluster cluster) {
+    private static Work prepareScrub(BenchCluster cluster) {
         var hasStarted = new AtomicBoolean();
         return new Work(
                 "scrub",
@@ -100,7 +101,7 @@ final class BackgroundRow {
                 () -> scrubs(cluster, false).stream().allMatch(node -> node.running().isEmpty()));
     }
 
-    private static double scrubbedMibPerNode(AgingCluster cluster) throws Exception {
+    private static double scrubbedMibPerNode(BenchCluster cluster) throws Exception {
         long bytes =
                 scrubs(cluster, false).stream()
                         .flatMap(node -> node.latest().stream())
@@ -110,7 +111,7 @@ final class BackgroundRow {
     }
 
     /** Sends the request of {@code walrus cluster scrub} until all nodes answer it. */
-    private static List<ScrubReport.Node> scrubs(AgingCluster cluster, boolean starts)
+    private static List<ScrubReport.Node> scrubs(BenchCluster cluster, boolean starts)
             throws Exception {
         return cluster.retry(
                 () -> {
@@ -124,7 +125,7 @@ final class BackgroundRow {
     }
 
     /** Writes segments, and returns the work of removing them through a retention rule. */
-    private Work prepareDeletion(AgingCluster cluster) throws Exception {
+    private Work prepareDeletion(BenchCluster cluster) throws Exception {
         String name = "expiring";
         int partitions = Math.max(1, options.deletedSegments / SEGMENTS_PER_PARTITION);
         var topic = new NumberedTopic(cluster, name, partitions, ENTRY_BYTES);
@@ -136,9 +137,9 @@ final class BackgroundRow {
         cluster.awaitHealthy();
         cluster.awaitCompression();
         Machine.sync();
-        long streams = cluster.sum(AgingCluster.STREAMS);
+        long streams = cluster.sum(BenchCluster.STREAMS);
         Callable<Double> deleted =
-                () -> (streams - cluster.sum(AgingCluster.STREAMS)) / (double) NODES;
+                () -> (streams - cluster.sum(BenchCluster.STREAMS)) / (double) NODES;
         return new Work(
                 "deletion",
                 "segments",
@@ -150,7 +151,7 @@ final class BackgroundRow {
                 () -> deleted.call() >= 0.98 * partitions * SEGMENTS_PER_PARTITION);
     }
 
-    private void compare(AgingCluster cluster, Callable<Work> preparation) {
+    private void compare(BenchCluster cluster, Callable<Work> preparation) {
         for (int round = 1; round <= options.rounds; round++) {
             results.beginRound(round);
             List<Side> sides = Side.inRound(round);
@@ -166,7 +167,7 @@ final class BackgroundRow {
         }
     }
 
-    private void measure(AgingCluster cluster, Work work, Side side) throws Exception {
+    private void measure(BenchCluster cluster, Work work, Side side) throws Exception {
         try (var appends = steadyAppends(cluster)) {
             Thread.sleep(LEAD_IN_MILLIS);
             boolean isWorking = side == Side.SUBJECT;
@@ -179,7 +180,7 @@ final class BackgroundRow {
                         boolean hasEnded = work.hasEnded().call();
                         return isWorking
                                 ? hasEnded
-                                : AgingCluster.hasPassed(options.window, startNanos);
+                                : BenchCluster.hasPassed(options.window, startNanos);
                     });
             double[] millis = appends.millisSince(startNanos);
             double done = work.done().call() - doneBefore;
@@ -204,7 +205,7 @@ final class BackgroundRow {
     }
 
     /** Starts the work, and returns the last time at which it had made no progress. */
-    private static long start(AgingCluster cluster, Work work, double doneBefore) throws Exception {
+    private static long start(BenchCluster cluster, Work work, double doneBefore) throws Exception {
         var idleNanos = new AtomicLong(System.nanoTime());
         work.start().run();
         cluster.await(
@@ -222,7 +223,7 @@ final class BackgroundRow {
     }
 
     /** Appends in turn to each partition of a topic. */
-    private static SteadyAppends steadyAppends(AgingCluster cluster) {
+    private static SteadyAppends steadyAppends(BenchCluster cluster) {
         String topic = "foreground";
         int partitions = 3;
         cluster.call(client -> client.setPartitions(topic, partitions));

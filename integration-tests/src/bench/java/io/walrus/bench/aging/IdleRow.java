@@ -1,5 +1,6 @@
 package io.walrus.bench.aging;
 
+import io.walrus.bench.BenchCluster;
 import io.walrus.bench.Comparison;
 import io.walrus.bench.Comparison.Figure;
 import io.walrus.bench.Comparison.Side;
@@ -32,7 +33,7 @@ final class IdleRow {
         results.nameSides(options.dataMib.get(0) + " MiB", options.dataMib.get(1) + " MiB");
         for (Side side : Side.values()) {
             int mib = side.of(options.dataMib);
-            try (var node = new AgingCluster("idle-data-" + mib, 1, options)) {
+            try (var node = new BenchCluster("idle-data-" + mib, 1, options.setup())) {
                 node.set("WALRUS_FSYNC", "none");
                 node.start();
                 var topic = new NumberedTopic(node, "archive", PARTITIONS, ENTRY_BYTES);
@@ -47,7 +48,7 @@ final class IdleRow {
         }
     }
 
-    private double idleHeapMib(AgingCluster node) throws Exception {
+    private double idleHeapMib(BenchCluster node) throws Exception {
         Thread.sleep(Math.min(IDLE.toMillis(), options.settle.toMillis()));
         node.awaitCompression();
         return node.liveHeapMib();

@@ -2,6 +2,7 @@ package io.walrus.bench.aging;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.bench.BenchCluster;
 import io.walrus.bench.Comparison;
 import io.walrus.bench.machine.Machine;
 import io.walrus.client.Entry;
@@ -23,7 +24,7 @@ final class NumberedTopic {
     private static final int BULK_BATCH_ENTRIES = 512;
     private static final int READ_BYTES = 1 << 20;
 
-    private final AgingCluster cluster;
+    private final BenchCluster cluster;
     private final String name;
     private final int entryBytes;
 
@@ -31,7 +32,7 @@ final class NumberedTopic {
     private final long[] written;
 
     /** Creates the topic. The size of its entries must be a multiple of eight. */
-    NumberedTopic(AgingCluster cluster, String name, int partitions, int entryBytes) {
+    NumberedTopic(BenchCluster cluster, String name, int partitions, int entryBytes) {
         this.cluster = cluster;
         this.name = name;
         this.entryBytes = entryBytes;

@@ -1,5 +1,6 @@
 package io.walrus.bench.aging;
 
+import io.walrus.bench.BenchCluster;
 import io.walrus.bench.Comparison;
 import io.walrus.bench.Comparison.Figure;
 import io.walrus.bench.Comparison.Side;
@@ -48,7 +49,7 @@ final class ProducersRow {
 
     void run() throws Exception {
         results.nameSides("after a tenth", "at the end");
-        try (var cluster = new AgingCluster("producers", NODES, options)) {
+        try (var cluster = new BenchCluster("producers", NODES, options.setup())) {
             cluster.setHeapMib(HEAP_MIB);
             cluster.start();
             cluster.kafka().createTopic(TOPIC, options.kafkaPartitions, NODES);
@@ -78,7 +79,7 @@ final class ProducersRow {
                 300_000);
     }
 
-    private void produce(AgingCluster cluster, Side side, long total) throws Exception {
+    private void produce(BenchCluster cluster, Side side, long total) throws Exception {
         long startNanos = System.nanoTime();
         while (sent < total) {
             producers.stream()

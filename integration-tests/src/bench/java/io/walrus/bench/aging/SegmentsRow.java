@@ -1,5 +1,6 @@
 package io.walrus.bench.aging;
 
+import io.walrus.bench.BenchCluster;
 import io.walrus.bench.Comparison;
 import io.walrus.bench.Comparison.Figure;
 import io.walrus.bench.Comparison.Side;
@@ -48,7 +49,7 @@ final class SegmentsRow {
     private static final List<String> FIRST_PAGE =
             List.of("/", "/api/v1/cluster/overview", "/api/v1/cluster/nodes", "/api/v1/health");
 
-    private record Aged(Side side, AgingCluster cluster, NumberedTopic topic) {}
+    private record Aged(Side side, BenchCluster cluster, NumberedTopic topic) {}
 
     private final AgingOptions options;
     private final Comparison results;
@@ -60,8 +61,8 @@ final class SegmentsRow {
 
     void run() throws Exception {
         results.nameSides("young", "old");
-        try (var young = new AgingCluster("segments-young", NODES, options);
-                var old = new AgingCluster("segments-old", NODES, options)) {
+        try (var young = new BenchCluster("segments-young", NODES, options.setup());
+                var old = new BenchCluster("segments-old", NODES, options.setup())) {
             List<Aged> both = List.of(age(Side.REFERENCE, young), age(Side.SUBJECT, old));
             for (int round = 1; round <= options.rounds; round++) {
                 results.beginRound(round);
@@ -77,7 +78,7 @@ final class SegmentsRow {
         }
     }
 
-    private Aged age(Side side, AgingCluster cluster) throws Exception {
+    private Aged age(Side side, BenchCluster cluster) throws Exception {
         cluster.set("WALRUS_SEGMENT_ENTRIES_MAX", "1");
         cluster.set("WALRUS_FSYNC", "none");
         cluster.start();
@@ -99,7 +100,7 @@ final class SegmentsRow {
         NumberedTopic topic = aged.topic();
         long startNanos = System.nanoTime();
         while (topic.entries() < aged.side().of(options.segments)
-                && !AgingCluster.hasPassed(options.limit, startNanos)) {
+                && !BenchCluster.hasPassed(options.limit, startNanos)) {
             topic.appendToAll(1);
             results.noteSometimes(
                     () ->
@@ -115,9 +116,9 @@ final class SegmentsRow {
         long startNanos = System.nanoTime();
         long changeNanos = startNanos;
         long last = streamsPerNode(aged);
-        while (!AgingCluster.hasPassed(options.settle, startNanos)
-                || !AgingCluster.hasPassed(quiet, changeNanos)) {
-            if (AgingCluster.hasPassed(options.settle.plus(options.limit), startNanos)) {
+        while (!BenchCluster.hasPassed(options.settle, startNanos)
+                || !BenchCluster.hasPassed(quiet, changeNanos)) {
+            if (BenchCluster.hasPassed(options.settle.plus(options.limit), startNanos)) {
                 results.fail("merging had not ended at the time limit; raise --limit");
                 break;
             }
@@ -144,12 +145,12 @@ final class SegmentsRow {
      * Each node has a stream for each segment in the metadata, and for each that awaits deletion.
      */
     private static long streamsPerNode(Aged aged) throws Exception {
-        return aged.cluster().sum(AgingCluster.STREAMS) / NODES;
+        return aged.cluster().sum(BenchCluster.STREAMS) / NODES;
     }
 
     private void measure(Aged aged) throws Exception {
         Side side = aged.side();
-        AgingCluster cluster = aged.cluster();
+        BenchCluster cluster = aged.cluster();
         results.add(START, side, millis(cluster::start));
         aged.topic().appendToAll(1);
         cluster.awaitHealthy();
@@ -177,7 +178,7 @@ final class SegmentsRow {
         cluster.awaitHealthy();
     }
 
-    private static void loadFirstPage(AgingCluster cluster) throws Exception {
+    private static void loadFirstPage(BenchCluster cluster) throws Exception {
         for (String path : FIRST_PAGE) {
             cluster.retry(() -> cluster.probe(0).get(path));
         }

@@ -4,9 +4,9 @@ import static java.util.stream.Collectors.joining;
 
 import io.walrus.bench.Build;
 import io.walrus.bench.engine.KafkaBrokerMain;
+import io.walrus.bench.machine.Machine;
 import io.walrus.bench.wire.Peers;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -132,10 +132,7 @@ final class Brokers implements AutoCloseable {
         }
         processes.clear();
         syncDisk();
-        String evict = "find \"$0\" -type f -exec dd if={} iflag=nocache count=0 status=none ';'";
-        if (new ProcessBuilder("sh", "-c", evict, dir.toString()).start().waitFor() != 0) {
-            throw new IOException("GNU dd could not evict the files of " + dir);
-        }
+        Machine.evict(dir);
         start(false);
     }
 
@@ -300,10 +297,7 @@ final class Brokers implements AutoCloseable {
 
     /** Returns the disk space that the file system has allocated to all nodes. */
     long diskBytes() throws IOException {
-        Process du = new ProcessBuilder("du", "-s", "-B1", dir.toString()).start();
-        return Long.parseLong(
-                new String(du.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
-                        .split("\\s")[0]);
+        return Machine.diskBytes(dir);
     }
 
     /** Short backoffs keep the client's own waiting out of the time to the first record. */

@@ -22,7 +22,7 @@ import org.apache.kafka.tools.ProducerPerformance;
  * Runs Kafka's {@code ProducerPerformance} and {@code ConsumerPerformance}, and parses their
  * output. They run in this JVM so that the client code is already compiled when it is measured.
  */
-final class PerfTools {
+public final class PerfTools {
     private static final Pattern PRODUCED =
             Pattern.compile("(\\d+) records sent, ([\\d.]+) records/sec.*99\\.9th");
     private static final int PAYLOAD_COUNT = 4096;
@@ -146,7 +146,7 @@ final class PerfTools {
     }
 
     /** Returns a JSON event with repeated field names and random values, as real events have. */
-    static String orderEvent(Random random, int bytes) {
+    public static String orderEvent(Random random, int bytes) {
         StringBuilder json =
                 new StringBuilder(
                         "{\"id\":\"%s\",\"time\":%d,\"state\":\"%s\",\"items\":["

@@ -4,9 +4,12 @@ import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -59,6 +62,26 @@ public final class Machine {
         if (Files.isExecutable(Path.of("/bin/sync"))) {
             new ProcessBuilder("/bin/sync").start().waitFor();
         }
+    }
+
+    /** Evicts a directory's files from the page cache. They must be synced, and not be mapped. */
+    public static void evict(Path dir) throws IOException, InterruptedException {
+        String evict = "find \"$0\" -type f -exec dd if={} iflag=nocache count=0 status=none ';'";
+        if (new ProcessBuilder("sh", "-c", evict, dir.toString()).start().waitFor() != 0) {
+            throw new IOException("GNU dd could not evict the files of " + dir);
+        }
+    }
+
+    /** Returns the disk space that the file system has allocated to a directory. */
+    public static long diskBytes(Path dir, String... excludedNames) throws IOException {
+        var command = new ArrayList<>(List.of("du", "-s", "-B1", dir.toString()));
+        for (String name : excludedNames) {
+            command.add("--exclude=" + name);
+        }
+        Process du = new ProcessBuilder(command).start();
+        return Long.parseLong(
+                new String(du.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+                        .split("\\s", 2)[0]);
     }
 
     private static String field(String file, String name, String otherwise) throws IOException {

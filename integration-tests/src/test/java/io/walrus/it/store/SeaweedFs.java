@@ -81,7 +81,7 @@ public final class SeaweedFs implements BeforeAllCallback, AfterAllCallback {
         return "s3://" + BUCKET + "/" + UUID.randomUUID();
     }
 
-    int port() {
+    public int port() {
         return port;
     }
 
@@ -101,14 +101,23 @@ public final class SeaweedFs implements BeforeAllCallback, AfterAllCallback {
 
     @Override
     public void beforeAll(ExtensionContext context) throws IOException {
-        Optional<String> binary =
-                Optional.ofNullable(System.getProperty("walrus.weed")).or(SeaweedFs::findOnPath);
+        Optional<String> binary = program();
         assumeTrue(binary.isPresent(), "SeaweedFS is not installed; see object-storage.md");
-        dir = Files.createTempDirectory("weed");
+        start(binary.orElseThrow(), Files.createTempDirectory("weed"));
+    }
+
+    /** Returns the path of {@code weed}, if it is installed. */
+    public static Optional<String> program() {
+        return Optional.ofNullable(System.getProperty("walrus.weed")).or(SeaweedFs::findOnPath);
+    }
+
+    /** Starts the server for the first time, in a directory that {@link #discard} deletes. */
+    public void start(String program, Path emptyDir) throws IOException {
+        dir = emptyDir;
         port = FreePort.free(HOST);
         command.addAll(
                 List.of(
-                        binary.orElseThrow(),
+                        program,
                         "-logtostderr",
                         "server",
                         "-s3",
@@ -165,6 +174,10 @@ public final class SeaweedFs implements BeforeAllCallback, AfterAllCallback {
 
     @Override
     public void afterAll(ExtensionContext context) throws IOException {
+        discard();
+    }
+
+    public void discard() throws IOException {
         kill();
         for (Path file : socketFiles) {
             Files.deleteIfExists(file);

@@ -1,0 +1,82 @@
+package io.walrus.bench.tiering;
+
+import io.walrus.bench.BenchCluster;
+import io.walrus.bench.Comparison;
+import io.walrus.bench.Comparison.Figure;
+import io.walrus.bench.Comparison.Side;
+import io.walrus.bench.machine.Machine;
+import io.walrus.bench.wire.Peers;
+import java.io.IOException;
+import java.util.List;
+import java.util.Random;
+
+/**
+ * Measures three nodes with some offloaded segments, and again with ten times as many. A topic that
+ * stays local stands for the recent entries, which a new node must copy.
+ */
+record HistoryRow(
+        TieringBench options, BenchCluster cluster, DelayedStore store, Comparison results) {
+    private static final int NODES = 3;
+    private static final int REPLACED = NODES - 1;
+
+    void run() throws Exception {
+        results.nameSides(options.segments + " segments", 10 * options.segments + " segments");
+        var recent = new EventTopic(cluster, "recent", options.limit).fill(1, options.segments);
+        var history = new EventTopic(cluster, "history", options.limit).tier();
+        history.fill(options.segments, 1).awaitOffloaded();
+        recent.awaitPacked();
+        measure(Side.REFERENCE);
+        history.fill(9 * options.segments, 1).awaitOffloaded();
+        measure(Side.SUBJECT);
+
+        // Nothing has read this history, so no manifest or index is cached yet.
+        try (var consumer = new EventConsumer(cluster, options)) {
+            consumer.readAll(recent);
+            var random = new Random(1);
+            for (int seek = 0; seek < 3 * options.rounds; seek++) {
+                consumer.seek(history, random.nextLong(history.count()), store, results);
+            }
+            results.add(
+                    new Figure("one consumer of these small objects, MiB/s"),
+                    Side.SUBJECT,
+                    consumer.readFor(history, options.window));
+        }
+    }
+
+    /** The sizes come last, since the nodes delete dropped replicas in the background. */
+    private void measure(Side side) throws Exception {
+        for (int round = 1; round <= options.rounds; round++) {
+            results.beginRound(round);
+            results.add(new Figure("replacing a node, s", 1.2), side, replacementSeconds());
+        }
+        results.add(new Figure("live heap, MiB", 1.2), side, cluster.liveHeapMib());
+        // The journal grows to a fixed limit with any appends, which would hide the rest at this
+        // size.
+        results.add(
+                new Figure("local disk without the journal, MiB", 1.2), side, diskMib("journal"));
+        results.add(new Figure("local disk, MiB"), side, diskMib());
+    }
+
+    private double diskMib(String... excludedNames) throws IOException {
+        long bytes = 0;
+        for (int node = 0; node < NODES; node++) {
+            bytes = Math.max(bytes, Machine.diskBytes(cluster.dataDir(node), excludedNames));
+        }
+        return bytes / EventTopic.MIB;
+    }
+
+    /** Returns the time from starting a node without its files until it has all its replicas. */
+    private double replacementSeconds() throws Exception {
+        cluster.awaitHealthy();
+        cluster.kill(REPLACED);
+        Peers.end(List.of(), cluster.dataDir(REPLACED));
+        long startNanos = System.nanoTime();
+        cluster.restart(REPLACED);
+        cluster.await(
+                "the replicas",
+                options.limit,
+                () -> cluster.sum("walrus_segments_underreplicated") == 0);
+        cluster.awaitHealthy();
+        return (System.nanoTime() - startNanos) / 1e9;
+    }
+}

@@ -1,0 +1,148 @@
+package io.walrus.bench.tiering;
+
+import static io.walrus.bench.Comparisons.number;
+
+import io.walrus.bench.BenchCluster;
+import io.walrus.bench.Comparison;
+import io.walrus.bench.Comparisons;
+import io.walrus.metadata.FeatureLevel;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+
+/**
+ * The {@code tiering} suite and its options, which do not change after parsing. The exit code is 1
+ * if a row failed or {@code --check} found a missed target, and 2 for bad arguments.
+ */
+public final class TieringBench {
+    private static final List<String> ROWS = List.of("reads", "appends", "history");
+    private static final String USAGE =
+            """
+            usage: tiering [options]   what keeping history in an object store costs
+              --rows a,b       only these of reads, appends, history
+              --list           print the names of the rows
+              --rounds N       rounds of each comparison (3)
+              --kafka          consume with Kafka's client instead of the Java client
+              --mib N          reads: the size of each topic; appends uploads an eighth of it (1024)
+              --millis N       the window of latencies, and the unit of warm-ups (3000)
+              --segments N     history: the segments of 1 MiB in the shorter history (40)
+              --delay N        the milliseconds that are added to each request to the store (30)
+              --limit S        the longest wait for background work (120)
+              --jvm 'FLAGS'    more flags for the nodes' JVMs
+              --check          exit with 1 if a target is missed
+              --dir DIR        where the nodes and the store keep their data (target/bench-data)
+              --results DIR    where the tables, logs and histograms go (target/bench-results)
+              --quick          one round at tiny sizes, which later options override: a smoke test
+            """;
+
+    int rounds = 3;
+    boolean usesKafka;
+    int mib = 1_024;
+    Duration window = Duration.ofSeconds(3);
+    int segments = 40;
+    Duration limit = Duration.ofMinutes(2);
+
+    private List<String> rows = ROWS;
+    private int delayMillis = 30;
+    private String jvmFlags = "";
+    private boolean check;
+    private boolean listsRows;
+    private Path dir = Path.of("target", "bench-data");
+    private Path results = Path.of("target", "bench-results");
+
+    private TieringBench(Iterator<String> arguments) {
+        while (arguments.hasNext()) {
+            String name = arguments.next();
+            switch (name) {
+                case "--list" -> listsRows = true;
+                case "--kafka" -> usesKafka = true;
+                case "--check" -> check = true;
+                case "--quick" -> shrink();
+                default -> {
+                    if (!arguments.hasNext()) {
+                        throw new IllegalArgumentException(
+                                "unknown option or missing value: " + name);
+                    }
+                    set(name, arguments.next());
+                }
+            }
+        }
+        if (!ROWS.containsAll(rows)) {
+            throw new IllegalArgumentException(
+                    "--rows must name some of " + ROWS + ", got " + rows);
+        }
+    }
+
+    /** Runs the suite and returns the exit code. */
+    public static int run(String[] args, PrintStream out, PrintStream progress) throws IOException {
+        TieringBench bench;
+        try {
+            bench = new TieringBench(List.of(args).listIterator(1));
+        } catch (IllegalArgumentException bad) {
+            progress.println(bad.getMessage() + "\n" + USAGE);
+            return 2;
+        }
+        if (bench.listsRows) {
+            ROWS.forEach(out::println);
+            return 0;
+        }
+        try (var store = new DelayedStore(bench.dir, bench.delayMillis)) {
+            return new Comparisons(List.of(args), bench.setup(), bench.check)
+                    .run(
+                            bench.rows,
+                            (row, comparison) -> bench.measure(row, store, comparison),
+                            out,
+                            progress);
+        }
+    }
+
+    private void measure(String row, DelayedStore store, Comparison comparison) throws Exception {
+        try (var cluster =
+                new BenchCluster("tiering-" + row, row.equals("reads") ? 1 : 3, setup())) {
+            store.environment().forEach(cluster::set);
+            long writes = store.writes();
+            cluster.start();
+            cluster.call(client -> client.upgradeCluster(FeatureLevel.SAFEGUARDS));
+            cluster.await("the marker object", limit, () -> store.writes() > writes);
+            store.awaitQuiet(cluster);
+            switch (row) {
+                case "reads" -> new ReadsRow(this, cluster, store, comparison).run();
+                case "appends" -> new AppendsRow(this, cluster, store, comparison).run();
+                case "history" -> new HistoryRow(this, cluster, store, comparison).run();
+                default -> throw new IllegalArgumentException("unknown row: " + row);
+            }
+        }
+    }
+
+    private BenchCluster.Setup setup() {
+        return new BenchCluster.Setup(dir, results, jvmFlags, limit);
+    }
+
+    private void shrink() {
+        rounds = 1;
+        mib = 16;
+        window = Duration.ofMillis(300);
+        segments = 2;
+        limit = Duration.ofSeconds(30);
+        jvmFlags = "-XX:TieredStopAtLevel=1";
+    }
+
+    private void set(String name, String value) {
+        switch (name) {
+            case "--rows" -> rows = List.of(value.split(",", -1));
+            case "--rounds" -> rounds = number(name, value);
+            case "--mib" -> mib = number(name, value);
+            case "--millis" -> window = Duration.ofMillis(number(name, value));
+            case "--segments" -> segments = number(name, value);
+            case "--delay" -> delayMillis = number(name, value);
+            case "--limit" -> limit = Duration.ofSeconds(number(name, value));
+            case "--jvm" -> jvmFlags = value;
+            case "--dir" -> dir = Path.of(value);
+            case "--results" -> results = Path.of(value);
+            default -> throw new IllegalArgumentException("unknown option: " + name);
+        }
+    }
+}
