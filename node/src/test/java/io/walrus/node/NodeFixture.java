@@ -2,6 +2,7 @@ package io.walrus.node;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.walrus.metadata.MetadataService;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.NodeMemory;
 import java.nio.file.Path;
@@ -94,6 +95,10 @@ public final class NodeFixture implements AutoCloseable {
     /** Returns a started node's object store, which a test can {@link RemoteStore#wrap}. */
     public static RemoteStore remoteOf(WalrusNode node) {
         return node.remote();
+    }
+
+    public static MetadataService metadataOf(WalrusNode node) {
+        return node.metadata();
     }
 
     public static NodeMemory memoryOf(WalrusNode node) {

@@ -30,6 +30,9 @@ import java.util.function.Supplier;
  */
 public final class Call<T> {
 
+    /** Lets even a request that waits for no leader outlast an ordinary download. */
+    private static final long DOWNLOAD_GRACE_NANOS = 1_000_000_000L;
+
     private final Router router;
     private final RoutedRequest request;
     private final Route<?> route;
@@ -65,9 +68,7 @@ public final class Call<T> {
     /** Refuses the request, unless it is worth retrying and has time left. */
     public void refuse(Throwable failure) {
         RefusedException refusal = Refusals.from(failure);
-        if (request.isRetriedAfter(refusal.reply())
-                && hasTime()
-                && !refusal.is(Reason.STORE_UNAVAILABLE)) {
+        if (request.isRetriedAfter(refusal.reply()) && mayWaitAfter(refusal)) {
             RoutedRequest unreserved = request.answer().release(request);
             Optional<CompletionStage<Void>> download = ColdReadException.downloadOf(failure);
             if (download.isPresent()) {
@@ -80,6 +81,12 @@ public final class Call<T> {
         } else {
             request.answer().refuse(refusal);
         }
+    }
+
+    private boolean mayWaitAfter(RefusedException refusal) {
+        return refusal.is(Reason.DOWNLOADING)
+                ? router.clock.nanoTime() - request.deadlineNanos() < DOWNLOAD_GRACE_NANOS
+                : hasTime() && !refusal.is(Reason.STORE_UNAVAILABLE);
     }
 
     public void refuse(ErrorCode code, String message) {

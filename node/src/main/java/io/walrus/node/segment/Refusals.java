@@ -80,6 +80,9 @@ public final class Refusals {
                 if (reply.message().contains(ColdReadException.UNAVAILABLE)) {
                     yield Reason.STORE_UNAVAILABLE;
                 }
+                if (reply.message().contains(ColdReadException.DOWNLOADING)) {
+                    yield Reason.DOWNLOADING;
+                }
                 yield reply.message().contains(COPYING) ? Reason.COPYING : Reason.PEER_UNAVAILABLE;
             }
             default -> null;

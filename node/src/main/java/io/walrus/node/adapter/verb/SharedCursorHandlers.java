@@ -10,6 +10,7 @@ import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.Call;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -169,7 +170,9 @@ public final class SharedCursorHandlers implements VerbTable.Feature {
 
         @Override
         public void done(List<Buffer> entries, Throwable failure) {
-            if (failure != null) {
+            if (ColdReadException.isCauseOf(failure)) {
+                call.refuse(failure);
+            } else if (failure != null) {
                 call.refuse(withWayOut(Refusals.of(failure)));
             } else {
                 call.complete(entries.isEmpty() ? Reply.empty() : answer(entries));

@@ -7,9 +7,12 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.read.ColdReadException;
+import io.walrus.node.task.Failures;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -36,6 +39,9 @@ final class CheckedEntries implements EntrySource {
                         (found, failure) -> {
                             if (!topic.isIn(metadata.view())) {
                                 throw retry("it was deleted");
+                            }
+                            if (ColdReadException.isCauseOf(failure)) {
+                                throw new CompletionException(Failures.causeOf(failure));
                             }
                             if (failure != null) {
                                 throw refusal(Refusals.of(failure));

@@ -190,7 +190,6 @@ public final class EntryCounter {
                     advance(end, segment.remote().get().records());
                 } else if (segment.compacted().isPresent() && isWhole) {
                     advance(end, segment.records());
-
                 } else if (!segment.isCleaned() && topic.transactions().isEmpty()) {
                     advance(end, end - next);
                 } else {

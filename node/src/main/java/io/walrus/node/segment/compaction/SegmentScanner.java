@@ -6,6 +6,7 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.task.Stages;
@@ -195,7 +196,8 @@ final class SegmentScanner {
         private CompletionStage<ReadResult> read() {
             return keepsProducers && !isFiltered
                     ? node.dumps().read(segment, offset, this)
-                    : node.reader().read(segment, offset, false, this);
+                    : ColdReadException.retrying(
+                            () -> node.reader().read(segment, offset, false, this));
         }
 
         private boolean advance(ReadResult result) {

@@ -56,15 +56,6 @@ public final class ObjectLayout {
         return index.positionOf(block + 1);
     }
 
-    /** The number of leading bytes that the {@link #checksum} covers. */
-    public long checkedBytes() {
-        return footer.indexPosition();
-    }
-
-    public int checksum() {
-        return footer.checksum();
-    }
-
     /** Checks and returns the blocks {@code [first, end)}, given the bytes from a position on. */
     public List<StoredBlock> split(byte[] bytes, long position, int first, int end) {
         var blocks = new ArrayList<StoredBlock>(end - first);

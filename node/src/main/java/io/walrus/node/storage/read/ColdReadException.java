@@ -17,6 +17,9 @@ public final class ColdReadException extends RuntimeException {
     /** Other nodes recognize an outage by these words. */
     public static final String UNAVAILABLE = "the object store is unavailable";
 
+    /** Likewise, a download. */
+    public static final String DOWNLOADING = "is being downloaded from the object store";
+
     private static final long serialVersionUID = 1L;
 
     /** A read needs three downloads, unless it crosses holes or loses a range to other readers. */
@@ -31,8 +34,7 @@ public final class ColdReadException extends RuntimeException {
 
     static ColdReadException downloading(StoredSegment segment, CompletionStage<Void> download) {
         return new ColdReadException(
-                "%s is being downloaded from the object store; try again".formatted(segment),
-                Optional.of(download));
+                "%s %s; try again".formatted(segment, DOWNLOADING), Optional.of(download));
     }
 
     static ColdReadException unavailable(StoredSegment segment, String cause) {

@@ -51,7 +51,7 @@ final class Downloads {
     /** A turn ends early if the readers pause for this long. */
     private static final long PAUSE_MILLIS = 100;
 
-    /** A range that nobody needs the room of is dropped after this much idle time. */
+    /** A range that is not evicted is dropped after this much idle time. */
     private static final long IDLE_MILLIS = 10_000;
 
     /** Unwinds a read that needs a range. Whoever catches it decides whether to request that. */
@@ -200,6 +200,10 @@ final class Downloads {
         if (isClosed) {
             return new SegmentStateException("the node is stopping");
         }
+        // A failed prefetch may be long ago, so the reader gets an attempt of its own.
+        slots.computeIfPresent(
+                range.id(),
+                (id, old) -> old.use == Use.PREFETCHED && old.state == State.FAILED ? null : old);
         if (!slots.containsKey(range.id())
                 && slots.size() >= SLOTS_MAX
                 && !evict(Slot::hasHadTurn)) {
@@ -368,7 +372,7 @@ final class Downloads {
 
     private void start(Slot slot) {
         Stages.onComplete(
-                slot.range.download(remote, RemoteStore.Lane.READS),
+                slot.range.download(remote),
                 found -> end(slot, found.orElse(null), null),
                 failure -> {
                     OutOfMemory.check(failure);

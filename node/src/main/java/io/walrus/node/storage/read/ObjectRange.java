@@ -30,9 +30,8 @@ record ObjectRange<T>(Id id, Class<T> type, Function<byte[], T> parser) {
     }
 
     /** Completes with empty if the object is missing, or if two downloads in a row are damaged. */
-    CompletionStage<Optional<T>> download(RemoteStore remote, RemoteStore.Lane lane) {
-        return CompletableFuture.completedStage(lane)
-                .thenCompose(chosen -> remote.call(chosen, this::readTwice))
+    CompletionStage<Optional<T>> download(RemoteStore remote) {
+        return remote.call(RemoteStore.Lane.READS, this::readTwice)
                 .exceptionallyCompose(
                         failure ->
                                 StoreException.is(StoreException.Kind.NOT_FOUND, failure)

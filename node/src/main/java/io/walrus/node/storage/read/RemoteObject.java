@@ -58,10 +58,7 @@ final class RemoteObject implements DescriptionCache.Item {
 
     /** The first range that any read needs. */
     static ObjectRange<Blocks> opening(Piece piece, Downloads downloads) {
-        return opening(piece, isSmall(piece, downloads));
-    }
-
-    static ObjectRange<Blocks> opening(Piece piece, boolean isWhole) {
+        boolean isWhole = isSmall(piece, downloads);
         RemoteCopy copy = piece.copy();
         int length = isWhole ? (int) copy.bytes() : copy.tailBytes();
         return new ObjectRange<>(
