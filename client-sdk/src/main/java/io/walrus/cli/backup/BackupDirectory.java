@@ -116,8 +116,13 @@ final class BackupDirectory implements AutoCloseable {
         return new TreeMap<>(snapshots).navigableKeySet();
     }
 
+    /** Returns 0 if there is no snapshot. */
+    int lastNumber() {
+        return snapshots.isEmpty() ? 0 : snapshots.lastKey();
+    }
+
     int nextNumber() {
-        return snapshots.isEmpty() ? 1 : snapshots.lastKey() + 1;
+        return location.numberAfter(SNAPSHOTS, lastNumber());
     }
 
     /**
@@ -239,6 +244,9 @@ final class BackupDirectory implements AutoCloseable {
      */
     void delete(List<Integer> numbers) throws IOException {
         useFormat(format());
+        if (numbers.contains(lastNumber())) {
+            location.retire(SNAPSHOTS, lastNumber());
+        }
         for (int number : numbers) {
             location.delete(keyOf(number));
             snapshots.remove(number);

@@ -73,7 +73,7 @@ abstract sealed class BackupLocation implements Closeable
     }
 
     /** Fails the command if there cannot be a backup to read. */
-    void checkExists() {}
+    void checkExists() throws IOException {}
 
     /** Returns the name of a file that is here, unless a run has used this location before. */
     abstract Optional<String> foreignFile() throws IOException;
@@ -83,6 +83,17 @@ abstract sealed class BackupLocation implements Closeable
 
     /** Deletes the unfinished files of an interrupted command. It must precede any change. */
     abstract void recover(Series series) throws IOException;
+
+    /**
+     * Must precede the deletion of the last file of a series. A bucket then never reuses its
+     * number.
+     */
+    void retire(Series series, int number) throws IOException {}
+
+    /** Returns the number for a new file, given that of the last existing one or 0. */
+    int numberAfter(Series series, int last) {
+        return last + 1;
+    }
 
     /** Makes what a user or an earlier release has created private. */
     void restrict() throws IOException {}
@@ -136,8 +147,7 @@ abstract sealed class BackupLocation implements Closeable
     }
 
     /**
-     * Starts the file that follows the last existing one of its series. A command writes one file
-     * at a time.
+     * Starts the file that {@link #numberAfter} has numbered. A command writes one file at a time.
      */
     Upload create(String key) throws IOException {
         return store.create(key);

@@ -113,7 +113,7 @@ final class BackupRun {
         }
         boolean needsRepair =
                 options.repairs()
-                        || before.map(BackupManifest::number).orElse(0) < directory.nextNumber() - 1
+                        || before.map(BackupManifest::number).orElse(0) < directory.lastNumber()
                         || (before.isPresent() && !check.isComplete(before.get()));
         BackupManifest manifest;
         try {

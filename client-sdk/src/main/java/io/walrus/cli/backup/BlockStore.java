@@ -241,8 +241,9 @@ final class BlockStore implements AutoCloseable {
             flush();
         }
         if (current == null) {
-            current = new PackFile(location.create(PACKS.key(lastPack + 1)));
-            lastPack++;
+            int number = location.numberAfter(PACKS, lastPack);
+            current = new PackFile(location.create(PACKS.key(number)));
+            lastPack = number;
         }
         String key = block.key();
         remember(key, new Extent(lastPack(), current.append(key, stored), stored.length));
@@ -275,6 +276,9 @@ final class BlockStore implements AutoCloseable {
         closePack();
         // An unfinished upload is found by the number of the pack before it.
         location.recover(PACKS);
+        if (!written.isEmpty()) {
+            location.retire(PACKS, lastPack);
+        }
         for (String pack : written) {
             location.delete(pack);
         }
@@ -316,10 +320,10 @@ final class BlockStore implements AutoCloseable {
         if (isDryRun) {
             return freed + sparse.values().stream().mapToLong(Long::longValue).sum();
         }
-        // Unused files go first, because the disk may be full. In a bucket, the last pack has to
-        // stay for now, since an unfinished upload is found by its number.
-        String last = lastPack();
-        boolean defersLast = location.isRemote() && unused.remove(last);
+        if (unused.contains(lastPack())) {
+            location.retire(PACKS, lastPack);
+        }
+        // Unused files go first, because the disk may be full.
         for (String file : unused) {
             location.delete(file);
         }
@@ -336,9 +340,6 @@ final class BlockStore implements AutoCloseable {
                     freed += file.getValue();
                 }
             }
-        }
-        if (defersLast) {
-            location.delete(last);
         }
         return freed;
     }

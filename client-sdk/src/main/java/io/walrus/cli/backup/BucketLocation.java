@@ -10,10 +10,12 @@ import io.walrus.internal.store.StoreException.Kind;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Ctrl-C releases the lock while the command's threads are still running. It therefore waits for
  * the change in flight, and refuses all later ones.
+ *
+ * <p>A request that timed out may take effect later. If it could damage a snapshot, the lock
+ * therefore stays. That does not cover a deletion whose retry succeeded, so the name of a deleted
+ * file is never used again.
  */
 final class BucketLocation extends BackupLocation {
 
@@ -41,6 +47,9 @@ final class BucketLocation extends BackupLocation {
     private final CliStreams streams;
     private final ShutdownHook atSignal;
 
+    /** The highest retired number of each series that has been recovered. */
+    private final Map<Series, Integer> retired = new ConcurrentHashMap<>();
+
     /**
      * Is held during each change, and guards the fields below. It is fair, so that a release is not
      * overtaken.
@@ -50,6 +59,9 @@ final class BucketLocation extends BackupLocation {
     private @Nullable BucketLock lock;
     private @Nullable Upload upload;
     private boolean isReleased;
+
+    /** The key of a failed change that may still take effect. */
+    private @Nullable String unsettled;
 
     BucketLocation(ObjectStore store, String location, CliStreams streams) {
         super(store);
@@ -130,9 +142,34 @@ final class BucketLocation extends BackupLocation {
      */
     @Override
     void recover(Series series) throws IOException {
-        NavigableMap<Integer, Item> files = list(series);
-        String next = series.key(files.isEmpty() ? 1 : files.lastKey() + 1);
+        retired.put(series, lastNumber(tombstonesOf(series)));
+        String next = series.key(numberAfter(series, lastNumber(series)));
         changeIfLocked(() -> store.discardUploads(next));
+    }
+
+    /** Keeps only the highest tombstone of the series. */
+    @Override
+    void retire(Series series, int number) throws IOException {
+        Series tombstones = tombstonesOf(series);
+        int highest = retired.merge(series, number, Math::max);
+        replace(tombstones.key(highest), new byte[0]);
+        for (Item older : list(tombstones).headMap(highest).values()) {
+            changeIfLocked(() -> store.delete(older.key()));
+        }
+    }
+
+    @Override
+    int numberAfter(Series series, int last) {
+        return Math.max(last, retired.getOrDefault(series, 0)) + 1;
+    }
+
+    private int lastNumber(Series series) throws IOException {
+        NavigableMap<Integer, Item> files = list(series);
+        return files.isEmpty() ? 0 : files.lastKey();
+    }
+
+    private static Series tombstonesOf(Series series) {
+        return new Series(series.prefix(), ".deleted");
     }
 
     @Override
@@ -146,7 +183,10 @@ final class BucketLocation extends BackupLocation {
 
             @Override
             public void commit() throws IOException {
-                changeIfLocked(() -> Objects.requireNonNull(upload).commit());
+                Change commit = () -> Objects.requireNonNull(upload).commit();
+                // A late pack is merely unused, but a late manifest may refer to pruned packs.
+                changeIfLocked(
+                        key.startsWith(PACKS.prefix()) ? commit : () -> runOrKeepLock(key, commit));
             }
 
             @Override
@@ -171,7 +211,18 @@ final class BucketLocation extends BackupLocation {
 
     @Override
     void delete(String key) throws IOException {
-        changeIfLocked(() -> store.delete(key));
+        changeIfLocked(() -> runOrKeepLock(key, () -> store.delete(key)));
+    }
+
+    private void runOrKeepLock(String key, Change change) throws IOException {
+        try {
+            change.run();
+        } catch (IOException failure) {
+            if (!(failure instanceof StoreException)) {
+                unsettled = key;
+            }
+            throw failure;
+        }
     }
 
     /** An operator may have taken a paused command for a dead one. */
@@ -234,7 +285,12 @@ final class BucketLocation extends BackupLocation {
         }
         BucketLock own = lock;
         lock = null;
-        if (own != null) {
+        if (own != null && unsettled != null) {
+            streams.err()
+                    .printf(
+                            "Warning: %s stays locked, because the failed request for %s may still take effect. When the server has been healthy for 15 minutes, run 'walrus snapshot unlock %s %s'.%n",
+                            this, unsettled, this, own.name());
+        } else if (own != null) {
             own.delete();
         }
     }

@@ -11,6 +11,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.FrameParser;
 import io.walrus.text.ByteSize;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.NavigableSet;
@@ -40,9 +41,10 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
 
     @Parameters(
             paramLabel = "DIR",
+            preprocessor = BucketArgument.class,
             description =
                     "A new or empty directory or s3://BUCKET/PREFIX, or one with earlier snapshots of this cluster.")
-    private String dir;
+    private Path path;
 
     @Option(
             names = "--verify",
@@ -75,6 +77,7 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
 
     @Override
     public void run() {
+        String dir = BucketArgument.locationOf(spec(), path);
         for (String option :
                 List.of("--skip-lost", "--repair", "--allow-other-cluster", "--with-passwords")) {
             if (verifies && spec().findOption(option).<Boolean>getValue()) {
@@ -82,7 +85,7 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
             }
         }
         try {
-            warnOfLostSegments(root(), verifies ? verify(root()) : backUp(root()));
+            warnOfLostSegments(root(), verifies ? verify(root(), dir) : backUp(root(), dir));
         } catch (IOException failure) {
             throw new CliFailure(
                     ExitCode.REFUSED,
@@ -93,7 +96,7 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
         }
     }
 
-    private BackupManifest verify(WalrusCommand root) throws IOException {
+    private BackupManifest verify(WalrusCommand root, String dir) throws IOException {
         try (var location = BackupLocation.open(dir, root.streams());
                 var directory = BackupDirectory.forReading(location)) {
             NavigableSet<Integer> numbers = directory.numbers();
@@ -109,7 +112,7 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
         }
     }
 
-    private BackupManifest backUp(WalrusCommand root) throws IOException {
+    private BackupManifest backUp(WalrusCommand root, String dir) throws IOException {
         ServerConnection connection = connect();
         connection.call(new Command.Hello());
         // A reply holds at least one whole batch, which may exceed the limit for requests.
@@ -141,7 +144,9 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
         }
         String text =
                 "the cluster does not have what is needed to repair %s; see 'walrus backup %s --verify' and 'walrus snapshot delete'"
-                        .formatted(BackupManifest.named(damaged), dir);
+                        .formatted(
+                                BackupManifest.named(damaged),
+                                BucketArgument.locationOf(spec(), path));
         if (repairs) {
             throw new CliFailure(ExitCode.REFUSED, text);
         }

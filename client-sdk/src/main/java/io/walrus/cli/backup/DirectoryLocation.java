@@ -24,11 +24,13 @@ final class DirectoryLocation extends BackupLocation {
     }
 
     @Override
-    void checkExists() {
+    void checkExists() throws IOException {
         if (!Files.isDirectory(dir)) {
             throw refused(
                     "%s is not a directory; pass the directory that 'walrus backup' wrote", dir);
         }
+        // If another user owns the directory, this error names it rather than a file in it.
+        store.namesIn("");
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.walrus.cli.output.ExitCode;
 import io.walrus.internal.store.DirectoryStore;
 import io.walrus.protocol.Command;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
@@ -38,8 +39,9 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
     @Parameters(
             arity = "0..1",
             paramLabel = "DIR",
+            preprocessor = BucketArgument.class,
             description = "The directory or s3://BUCKET/PREFIX that 'walrus backup' wrote.")
-    private @Nullable String dir;
+    private @Nullable Path dir;
 
     @Option(
             names = "--snapshot",
@@ -124,7 +126,8 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
         }
     }
 
-    private void restore(WalrusCommand root, String from, RestoredTopics chosen) {
+    private void restore(WalrusCommand root, Path path, RestoredTopics chosen) {
+        String from = BucketArgument.locationOf(spec(), path);
         try (var location = BackupLocation.open(from, root.streams());
                 var directory = BackupDirectory.forReading(location)) {
             ServerConnection connection = connect();

@@ -16,6 +16,7 @@ import io.walrus.internal.store.StoreException;
 import io.walrus.internal.store.StoreException.Kind;
 import io.walrus.text.ByteSize;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -55,11 +56,12 @@ final class SnapshotCommand extends Subcommand.Parent {
 
         @Mixin private FormatOption output;
 
-        @Parameters(paramLabel = "DIR", description = DIR)
-        private String dir;
+        @Parameters(paramLabel = "DIR", preprocessor = BucketArgument.class, description = DIR)
+        private Path path;
 
         @Override
         public void run() {
+            String dir = BucketArgument.locationOf(spec(), path);
             var json = new JsonArray();
             TextTable table =
                     new TextTable()
@@ -117,8 +119,12 @@ final class SnapshotCommand extends Subcommand.Parent {
     /** What the commands that delete snapshots have in common. */
     abstract static class Deletion extends Subcommand implements Runnable {
 
-        @Parameters(index = "0", paramLabel = "DIR", description = DIR)
-        private String dir;
+        @Parameters(
+                index = "0",
+                paramLabel = "DIR",
+                preprocessor = BucketArgument.class,
+                description = DIR)
+        private Path path;
 
         @Option(names = "--dry-run", description = "Only show what would be deleted.")
         private boolean isDryRun;
@@ -135,6 +141,7 @@ final class SnapshotCommand extends Subcommand.Parent {
 
         @Override
         public void run() {
+            String dir = BucketArgument.locationOf(spec(), path);
             checkOptions();
             if (!isMeant && !isDryRun) {
                 throw usageError(
@@ -243,8 +250,12 @@ final class SnapshotCommand extends Subcommand.Parent {
             })
     static final class Unlock extends Subcommand implements Runnable {
 
-        @Parameters(index = "0", paramLabel = "DIR", description = DIR)
-        private String dir;
+        @Parameters(
+                index = "0",
+                paramLabel = "DIR",
+                preprocessor = BucketArgument.class,
+                description = DIR)
+        private Path path;
 
         @Parameters(
                 index = "1..*",
@@ -255,13 +266,14 @@ final class SnapshotCommand extends Subcommand.Parent {
 
         @Override
         public void run() {
+            String dir = BucketArgument.locationOf(spec(), path);
             try (var location = BackupLocation.open(dir, root().streams())) {
                 location.checkExists();
                 if (!(location instanceof BucketLocation bucket)) {
                     root().note(
                                     "The lock of a directory ends with its process, so there is nothing to remove.");
                 } else if (names.isEmpty()) {
-                    list(bucket.locks());
+                    list(bucket.locks(), dir);
                 } else {
                     bucket.unlock(names);
                     root().writeLine("Removed " + String.join(", ", names) + ".");
@@ -272,7 +284,7 @@ final class SnapshotCommand extends Subcommand.Parent {
             }
         }
 
-        private void list(List<BucketLock> locks) throws IOException {
+        private void list(List<BucketLock> locks, String dir) throws IOException {
             for (BucketLock lock : locks) {
                 lock.describe().ifPresent(root()::writeLine);
             }

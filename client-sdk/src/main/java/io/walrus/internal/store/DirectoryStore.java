@@ -43,7 +43,8 @@ public final class DirectoryStore implements ObjectStore {
     private final Path root;
 
     public DirectoryStore(Path root) {
-        this.root = root.toAbsolutePath();
+        // A relative path stays relative, so that errors name files as the user did.
+        this.root = root.toString().isEmpty() ? Path.of(".") : root;
     }
 
     @Override
@@ -177,6 +178,10 @@ public final class DirectoryStore implements ObjectStore {
         } catch (AccessDeniedException denied) {
             throw refused(denied);
         }
+        if (!Files.isDirectory(root)) {
+            // The object may be on a file system that is not mounted.
+            throw notADirectory(root);
+        }
         Path dir = parentOf(fileOf(key));
         while (!dir.equals(root) && removeIfEmpty(dir)) {
             dir = parentOf(dir);
@@ -270,7 +275,7 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public String toString() {
-        return root.normalize().toString();
+        return root.toAbsolutePath().normalize().toString();
     }
 
     /**
@@ -279,7 +284,7 @@ public final class DirectoryStore implements ObjectStore {
      */
     private Path fileOf(String key) {
         Path file = root.resolve(key);
-        if (!file.normalize().startsWith(root.normalize())) {
+        if (!file.toAbsolutePath().normalize().startsWith(root.toAbsolutePath().normalize())) {
             throw new IllegalArgumentException("expected a key below " + root + ", got " + key);
         }
         return file;
@@ -313,7 +318,8 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     private static Path parentOf(Path path) {
-        return Objects.requireNonNull(path.getParent());
+        Path parent = path.getParent();
+        return parent != null ? parent : Objects.requireNonNull(path.toAbsolutePath().getParent());
     }
 
     private static StoreException refused(AccessDeniedException denied) {

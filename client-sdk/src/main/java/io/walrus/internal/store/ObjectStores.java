@@ -14,7 +14,7 @@ public final class ObjectStores {
     private ObjectStores() {}
 
     /** Returns whether a location is a path rather than a URL. */
-    private static boolean isDirectory(String location) {
+    public static boolean isDirectory(String location) {
         return !SCHEME.matcher(location).lookingAt();
     }
 

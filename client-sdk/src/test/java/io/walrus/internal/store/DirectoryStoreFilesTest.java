@@ -70,6 +70,25 @@ final class DirectoryStoreFilesTest {
     }
 
     @Test
+    void deletionFailsWhileTheRootIsMissing() {
+        assertThatIOException()
+                .isThrownBy(() -> store.delete("a/b"))
+                .withMessage(root + " is not a directory");
+    }
+
+    @Test
+    void errorsNameARelativeRootAsItWasGiven() throws IOException {
+        Path relative = Path.of("").toAbsolutePath().relativize(root);
+        var files = new DirectoryStore(relative);
+        files.create("a/b", new byte[1]);
+        files.delete("a/b");
+
+        assertThatIOException()
+                .isThrownBy(() -> files.read("a"))
+                .withMessage(relative.resolve("a") + " does not exist");
+    }
+
+    @Test
     void interruptIsAnOutageAndLeavesNoFile() throws IOException {
         store.create("old", new byte[1]);
         Thread.currentThread().interrupt();

@@ -14,10 +14,12 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The locks of a backup in a bucket, and the requests that its blocks take. */
@@ -108,6 +110,55 @@ final class BucketLocationTest {
             assertThatIOException().isThrownBy(() -> location.lock(Use.BACKUP));
             assertThat(dir).isEmptyDirectory();
         }
+    }
+
+    @Test
+    void lockStaysWhileAFailedDeletionOrManifestMayTakeEffect() throws IOException {
+        bucket.before =
+                request -> {
+                    if (request.matches("(commit|delete) (packs|snapshots)/.*")) {
+                        throw new IOException("timed out");
+                    }
+                };
+
+        assertThat(staysLockedAfter(location -> location.delete("packs/1"))).isTrue();
+        assertThat(staysLockedAfter(location -> location.create("snapshots/1").commit())).isTrue();
+        assertThat(staysLockedAfter(location -> location.create("packs/1").commit())).isFalse();
+    }
+
+    private boolean staysLockedAfter(ThrowingConsumer<BucketLocation> change) throws IOException {
+        try (var location = open()) {
+            location.lock(Use.PRUNE);
+            assertThatIOException()
+                    .isThrownBy(() -> change.accept(location))
+                    .withMessage("timed out");
+            location.release();
+            List<String> names = location.locks().stream().map(BucketLock::name).toList();
+            location.unlock(names);
+            return !names.isEmpty();
+        }
+    }
+
+    @Test
+    void numbersOfDeletedFilesAreNotReused() throws IOException {
+        bucket.create("packs/00000001.pack", new byte[1]);
+        bucket.create("snapshots/00000001.jsonl", new byte[1]);
+        try (var location = open();
+                var directory = BackupDirectory.forPruning(location)) {
+            directory.delete(List.of(1));
+            directory.blocks().keepOnly(Set.of(), false, streams);
+        }
+        for (int number = 2; number <= 3; number++) {
+            try (var location = open();
+                    var directory = BackupDirectory.forWriting(location)) {
+                assertThat(directory.nextNumber()).isEqualTo(2);
+                add(directory.blocks(), 1, 1, 100);
+                directory.blocks().flush();
+                assertThat(location.list(BackupLocation.PACKS)).containsOnlyKeys(number);
+                directory.blocks().discard();
+            }
+        }
+        assertThat(dir.resolve("packs").toFile().list()).containsExactly("00000003.deleted");
     }
 
     @Test

@@ -82,6 +82,7 @@ final class ScriptedBucketBackupsTest {
                             .containsOnlyKeys(
                                     "manifest.jsonl",
                                     "snapshots/00000003.jsonl",
+                                    "packs/00000002.deleted",
                                     "packs/00000003.pack");
                     assertThat(restored(script, 3)).containsExactly("kept");
                 });
@@ -110,14 +111,16 @@ final class ScriptedBucketBackupsTest {
                 return;
             }
             assertThat(result.messages()).as("%s", failed).doesNotContain("damaged", "missing");
-            if (staysDown || failed.get(0).startsWith("delete locks/")) {
+            if (staysDown
+                    || failed.get(0).startsWith("delete locks/")
+                    || result.messages().contains("stays locked")) {
                 commands.unlock();
             }
             succeeded(commands.verify());
             succeeded(commands.prune(1));
             assertThat(files().keySet())
                     .as("%s", failed)
-                    .allMatch(key -> key.endsWith(".jsonl") || key.endsWith(".pack"));
+                    .allMatch(key -> key.matches(".*\\.(jsonl|pack|deleted)"));
         }
     }
 

@@ -63,6 +63,9 @@ final class SeaweedBackupTest {
         }
         assertThat(run(0, "snapshot prune %s --keep-last 1 --yes")).contains("Deleted snapshot 1");
         assertThat(run(0, "snapshot list %s -o json")).startsWith("[{\"snapshot\":2,");
+        run(0, "backup %s");
+        run(0, "snapshot delete %s 3 --yes");
+        assertThat(run(0, "backup %s")).contains("Saved as snapshot 4.");
         run(0, "backup %s --verify");
         run(0, "restore %s --topic t --as u");
         assertThat(run(0, "get u")).contains("first");

@@ -185,6 +185,21 @@ class BackupTest extends BackupFixture {
     }
 
     @Test
+    void directoryIsCheckedLikeAnyOtherPath() {
+        for (String command :
+                List.of(
+                        "backup --verify",
+                        "restore",
+                        "snapshot list",
+                        "snapshot prune --keep-last 1 --dry-run",
+                        "snapshot unlock")) {
+            assertThat(source.cli(command + " $BACKUPS/walrus").err())
+                    .as(command)
+                    .contains("variables are not expanded here");
+        }
+    }
+
+    @Test
     void restoreNeedsAClusterWithoutTopics() throws IOException {
         backUp().succeeded();
         source.run("PUT t later");
