@@ -154,10 +154,12 @@ final class Backups implements AutoCloseable {
     private void restoreIntoNewCluster(int snapshot, Map<CursorPosition, StoredRecord> source) {
         var cluster = new Cluster(time, clients.cluster.setup);
         var others = new Clients(cluster);
+        clients.cluster.tiering.ifPresent(first -> TieringChecks.attach(cluster, first.store));
         boolean hasMerged =
                 clients.cluster.consensus.state().topics().values().stream()
                         .anyMatch(topic -> topic.compaction().isPresent());
         if (hasMerged
+                || cluster.tiering.isPresent()
                 || compacted.isPresent()
                 || clients.idOf(TransactionWorkload.RESULTS).isPresent()) {
             cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);

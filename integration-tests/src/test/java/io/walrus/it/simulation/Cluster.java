@@ -29,6 +29,9 @@ final class Cluster {
     /** Applies to the nodes that start from now on. */
     ScrubOptions scrubbing = ScrubOptions.DEFAULTS;
 
+    /** Present if the nodes have an object store. */
+    Optional<TieringChecks> tiering = Optional.empty();
+
     Cluster(Timeline time, Setup setup) {
         this(time, setup, Setup.REPLICAS);
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Runs simulated clusters. {@code -Dwalrus.seeds=N} sets their number and {@code
  * -Dwalrus.firstSeed=N} the first one; {@code -Dwalrus.seed=N} repeats one run and prints its
- * trace.
+ * trace. {@code -Dwalrus.tiered=true} skips the seeds without tiered topics.
  */
 final class ClusterSimulationTest {
 
@@ -21,6 +21,7 @@ final class ClusterSimulationTest {
     private static final int SEEDS =
             Integer.getInteger(
                     "walrus.seeds", Boolean.getBoolean("walrus.thorough") ? 10_000 : DEFAULT_SEEDS);
+    private static final boolean ONLY_TIERED = Boolean.getBoolean("walrus.tiered");
     private static final int REPORTED_MAX = 20;
 
     @Test
@@ -29,7 +30,9 @@ final class ClusterSimulationTest {
         long first = Long.getLong("walrus.firstSeed", 0);
         LongStream seeds =
                 only == null
-                        ? LongStream.range(first, first + SEEDS).parallel()
+                        ? LongStream.range(first, first + SEEDS)
+                                .filter(seed -> !ONLY_TIERED || Simulation.isTiered(seed))
+                                .parallel()
                         : LongStream.of(only);
         Optional<Consumer<String>> trace =
                 only == null ? Optional.empty() : Optional.of(System.out::println);
@@ -58,14 +61,17 @@ final class ClusterSimulationTest {
                             "read by a peer",
                             "read RECORDS",
                             "read SEALED");
+            assertThat(results)
+                    .flatMap(Simulation.Result::tieringCommands)
+                    .contains("Offload", "Fold", "ForgetObjects");
         }
     }
 
     @Test
     void seedDeterminesTheWholeRun() {
-        List<String> first = traceOf(7);
+        List<String> first = traceOf(10);
 
-        assertThat(first).hasSizeGreaterThan(1_000).isEqualTo(traceOf(7)).isNotEqualTo(traceOf(8));
+        assertThat(first).hasSizeGreaterThan(1_000).isEqualTo(traceOf(10)).isNotEqualTo(traceOf(7));
     }
 
     @Test

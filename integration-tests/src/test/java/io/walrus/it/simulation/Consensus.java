@@ -21,6 +21,8 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,9 @@ final class Consensus {
     private @Nullable Term term;
     private long electionMillis;
     private int levelMax = FeatureLevel.NEWEST;
+
+    /** Sends each proposal of a node. A script replaces it to interfere with them. */
+    BiFunction<Member, MetadataCommand, CompletionStage<Outcome>> proposer = Member::send;
 
     Consensus(Timeline time, Network network, int replicas) {
         this.time = time;

@@ -114,6 +114,9 @@ final class Convergence {
                         .isTopicEnd(StoredSegment.of(topic, segment.number()), segment.epoch())) {
             return Optional.of("is not writable");
         }
+        if (segment.isOffloaded()) {
+            return segment.isMissing(state) ? Optional.of("lacks its object") : Optional.empty();
+        }
         return segment.isSealedEmpty()
                         || segment.isGivenUp()
                         || segment.holders(state).size()

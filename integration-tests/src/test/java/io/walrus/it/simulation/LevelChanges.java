@@ -24,6 +24,7 @@ final class LevelChanges {
                     PartitionCommand.CreatePartitionedTopic.class,
                     PartitionCommand.AddPartitions.class,
                     PartitionCommand.Trim.class,
+                    PartitionCommand.ChangeSettings.class,
                     SetKafkaAddress.class,
                     OperationsCommand.DeleteCursor.class,
                     OperationsCommand.BeginRestore.class);

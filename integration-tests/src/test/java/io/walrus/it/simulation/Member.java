@@ -156,6 +156,10 @@ final class Member implements MetadataService {
 
     @Override
     public CompletionStage<Outcome> propose(MetadataCommand command) {
+        return consensus.proposer.apply(this, command);
+    }
+
+    CompletionStage<Outcome> send(MetadataCommand command) {
         var proposal =
                 new Proposal(new ProposalId(process.id, holder.storeId(), proposals++), command);
         var result = new CompletableFuture<Outcome>();

@@ -105,6 +105,7 @@ final class Node {
                         full -> plane().rollOver(full),
                         StorageObserver.NONE,
                         process);
+        cluster.tiering.ifPresent(checks -> store.remote().connect(checks.setupOf(member)));
         store.open(
                 work -> process.handOff(() -> onDisk(work)),
                 log -> open(log, disk),

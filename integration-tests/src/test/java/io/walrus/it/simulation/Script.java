@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** A simulated cluster with one topic, for tests that choose each step. */
 final class Script {
@@ -37,18 +38,39 @@ final class Script {
     }
 
     static void run(Timeline time, int nodes, Backend backend, Consumer<Script> steps) {
+        run(
+                time,
+                () ->
+                        new Script(
+                                time,
+                                nodes,
+                                backend,
+                                Setup.Rewriting.AS_IN_PRODUCTION,
+                                cluster -> {}),
+                steps);
+    }
+
+    static void run(Timeline time, Supplier<Script> start, Consumer<Script> steps) {
         ProductionLog.diverted(
                 () -> {
                     ProductionLog.follow(time);
-                    var script = new Script(time, nodes, backend);
+                    Script script = start.get();
                     steps.accept(script);
                     script.cluster.awaitUnusedMemory();
-                    return nodes;
+                    return script;
                 });
         assertThat(time.failures()).isEmpty();
     }
 
-    private Script(Timeline time, int nodes, Backend backend) {
+    /**
+     * @param prepare changes the cluster before its nodes start
+     */
+    Script(
+            Timeline time,
+            int nodes,
+            Backend backend,
+            Setup.Rewriting rewriting,
+            Consumer<Cluster> prepare) {
         this.time = time;
         cluster =
                 new Cluster(
@@ -60,8 +82,10 @@ final class Script {
                                 1_000,
                                 Setup.Risk.ONE_BAD_DISK,
                                 Setup.Rebalancing.OFF,
-                                0));
+                                0,
+                                rewriting));
         clients = new Clients(cluster);
+        prepare.accept(cluster);
         cluster.start();
         new Convergence(cluster).await();
         clients.insist(new Command.Register(TOPIC));

@@ -24,6 +24,10 @@ import java.util.function.Consumer;
 final class Simulation {
 
     private static final int FAULT_MILLIS = 15_000;
+
+    /** Is shorter, to make up for the processor time of the uploads. */
+    private static final int TIERED_FAULT_MILLIS = 12_000;
+
     private static final int DRAIN_MILLIS_MAX = 60_000;
     private static final int QUIET_TOPICS = 20;
 
@@ -37,7 +41,8 @@ final class Simulation {
             List<String> failures,
             int operations,
             long fingerprint,
-            Set<String> batchEvents) {}
+            Set<String> batchEvents,
+            Set<String> tieringCommands) {}
 
     private final Timeline time;
     private final Cluster cluster;
@@ -69,6 +74,9 @@ final class Simulation {
         ProductionLog.follow(time);
         var simulation = new Simulation(time, seed % 7 == 1, seed % 11 == 3 || seed % 11 == 10);
         time.note(simulation.cluster.setup.toString());
+        if (isTiered(seed)) {
+            TieringChecks.attach(simulation.cluster, new SimulatedStore(time));
+        }
         try {
             // Restoring single topics needs the newest level.
             simulation.run(
@@ -93,7 +101,13 @@ final class Simulation {
                 time.failures(),
                 simulation.clients.history.history().operations().size(),
                 time.fingerprint(),
-                simulation.cluster.batches.observed);
+                simulation.cluster.batches.observed,
+                simulation.cluster.tiering.map(checks -> checks.commands).orElse(Set.of()));
+    }
+
+    /** The modulus is coprime to those of the other workloads, so all combinations occur. */
+    static boolean isTiered(long seed) {
+        return Set.of(2L, 8L, 10L, 15L).contains(seed % 17);
     }
 
     private void run(
@@ -110,9 +124,10 @@ final class Simulation {
         cluster.batches.enable();
         cluster.start();
         convergence.await();
-        if (!isNew && (isCompacted || time.chance(0.5))) {
+        boolean needsNewest = isCompacted || cluster.tiering.isPresent();
+        if (!isNew && (needsNewest || time.chance(0.5))) {
             int level =
-                    isCompacted
+                    needsNewest
                             ? FeatureLevel.NEWEST
                             : time.between(FeatureLevel.BATCHES, FeatureLevel.NEWEST);
             time.afterMillis(time.between(0, FAULT_MILLIS), () -> cluster.levels.keepAsking(level));
@@ -149,8 +164,11 @@ final class Simulation {
                 hasUsers && backups.isEmpty()
                         ? Optional.of(new PolicyChanges(clients))
                         : Optional.empty();
-        new Faults(cluster).runFor(FAULT_MILLIS);
+        Optional<TieredTopics> tiered =
+                cluster.tiering.map(checks -> new TieredTopics(clients, topics.get(0)));
+        new Faults(cluster).runFor(tiered.isPresent() ? TIERED_FAULT_MILLIS : FAULT_MILLIS);
         clients.stop();
+        tiered.ifPresent(TieredTopics::heal);
         time.runUntil(clients::isIdle, DRAIN_MILLIS_MAX);
         // Late ACKs and delayed requests still arrive.
         time.runFor(Network.DELAY_MILLIS_MAX);
@@ -169,6 +187,7 @@ final class Simulation {
         compacted.ifPresent(CompactedTopic::finish);
         backups.ifPresent(Backups::check);
         convergence.await();
+        cluster.tiering.ifPresent(TieringChecks::awaitUploads);
         StoredStreams.awaitSettled(cluster);
         NodeHealthCheck.awaitHealthy(cluster);
         topics.forEach(topic -> cluster.machines.forEach(topic::scan));
@@ -177,6 +196,7 @@ final class Simulation {
         impatient.forEach(KafkaEpochs::check);
         compacted.ifPresent(CompactedTopic::check);
         users.ifPresent(PolicyChanges::check);
+        tiered.ifPresent(TieredTopics::check);
         cluster.awaitUnusedMemory();
         HistoryChecker.check(clients.history.history()).stream()
                 .filter(this::isPromised)

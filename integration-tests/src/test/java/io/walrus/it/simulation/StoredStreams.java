@@ -62,7 +62,7 @@ final class StoredStreams {
     private static boolean mayHaveUncountedEntries(
             Node node, StoredSegment held, ClusterMetadata state) {
         return held.generation() == 0
-                && held.knownIn(state).isPresent()
+                && held.knownIn(state).filter(segment -> !segment.isOffloaded()).isPresent()
                 && !node.store().packed().isPacked(held);
     }
 

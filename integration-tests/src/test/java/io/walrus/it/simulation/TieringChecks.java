@@ -1,0 +1,229 @@
+package io.walrus.it.simulation;
+
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FoldCommand;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.Tiering;
+import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.routing.peer.PeerTransport.Connection;
+import io.walrus.node.segment.tiering.GarbageDeletion;
+import io.walrus.node.storage.remote.Manifest;
+import io.walrus.node.storage.remote.RemoteStore;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Checks one cluster's promises about its object store, at each command and each request. */
+final class TieringChecks {
+    private static final int UPLOAD_MILLIS_MAX = 120_000;
+    private static final int DELETION_ROUNDS_MAX = 10;
+
+    final SimulatedStore store;
+
+    /** The simple names of the tiering commands that were applied. */
+    final Set<String> commands = new TreeSet<>();
+
+    private final Cluster cluster;
+    private final Timeline time;
+    private final Set<String> begun = new HashSet<>();
+    private final Set<String> written = new HashSet<>();
+    private final Set<String> deletable = new HashSet<>();
+
+    /** The pieces of manifests that expired while they were unreadable. No node can find them. */
+    private final Set<String> unlisted = new HashSet<>();
+
+    private final Map<String, List<String>> manifests = new HashMap<>();
+    private ClusterMetadata checked = ClusterMetadata.EMPTY;
+
+    private TieringChecks(Cluster cluster, SimulatedStore store) {
+        this.cluster = cluster;
+        this.time = cluster.time;
+        this.store = store;
+    }
+
+    /** Gives a store to a cluster that has not started yet. */
+    static void attach(Cluster cluster, SimulatedStore store) {
+        var checks = new TieringChecks(cluster, store);
+        cluster.tiering = Optional.of(checks);
+        cluster.consensus.whenApplied(checks::afterCommand);
+    }
+
+    RemoteStore.Setup setupOf(Member member) {
+        var connection = store.new Connection(member.process, this);
+        return new RemoteStore.Setup(
+                "s3://simulated/walrus",
+                location -> connection,
+                lane -> connection,
+                member::view,
+                time.random());
+    }
+
+    /** The keys of segments have the form {@code OWNER/TOPICID/NAME}. */
+    static boolean isMarker(String key) {
+        return key.indexOf('/') == key.lastIndexOf('/');
+    }
+
+    private void afterCommand(MetadataCommand command) {
+        ClusterMetadata state = cluster.consensus.state();
+        if (command instanceof TieringCommand || command instanceof FoldCommand) {
+            commands.add(command.getClass().getSimpleName());
+        }
+        state.tiering().ifPresent(this::noteKeys);
+        for (TopicMetadata topic : state.topics().values()) {
+            if (!checked.topic(topic.name())
+                    .map(TopicMetadata::segments)
+                    .equals(Optional.of(topic.segments()))) {
+                topic.segments()
+                        .forEach(
+                                segment ->
+                                        segment.remote().ifPresent(copy -> check(segment, copy)));
+            }
+        }
+        checked = state;
+    }
+
+    private void noteKeys(Tiering tiering) {
+        begun.addAll(tiering.uploads().keySet());
+        tiering.garbage()
+                .forEach(
+                        (key, reason) -> {
+                            deletable.add(key);
+                            if (reason == Tiering.Garbage.EXPIRED_WITH_PIECES) {
+                                deletable.addAll(piecesOf(key));
+                            }
+                        });
+    }
+
+    /**
+     * Any node may drop the replicas once a copy is published, so it must be whole from then on.
+     */
+    private void check(SegmentMetadata segment, RemoteCopy copy) {
+        List<String> keys = keysOf(copy).toList();
+        if (keys.stream().anyMatch(key -> store.stored(key).isEmpty())) {
+            time.fail(
+                    "OffloadKeepsACopy: %s counts as uploaded, but the store lacks some of %s"
+                            .formatted(segment, keys));
+        }
+        if (copy.isMissing() && keys.stream().noneMatch(store::wasDamaged)) {
+            time.fail(
+                    "OutageIsNoLoss: %s is marked as missing, but no fault has hit it"
+                            .formatted(copy));
+        }
+    }
+
+    void beforeWrite(String key) {
+        if (!isMarker(key) && !(begun.contains(key) && written.add(key))) {
+            time.fail(
+                    "ObjectsAreWrittenOnce: %s is written again, or is not a recorded upload"
+                            .formatted(key));
+        }
+    }
+
+    void beforeDelete(String key) {
+        if (!owns(key) || !deletable.contains(key) || referenced().contains(key)) {
+            time.fail("OnlyGarbageIsDeleted: %s is not garbage of this cluster".formatted(key));
+        }
+        if (store.isDamaged(key)) {
+            unlisted.addAll(manifests.getOrDefault(key, List.of()));
+        }
+    }
+
+    /** Runs a cluster without faults or clients until it has uploaded every segment, or fails. */
+    void awaitUploads() {
+        long end = time.millis() + UPLOAD_MILLIS_MAX;
+        for (Optional<String> flaw = pendingUpload(); flaw.isPresent(); flaw = pendingUpload()) {
+            if (time.millis() > end) {
+                throw new AssertionError(
+                        "StoreConverges: long after the last fault, " + flaw.get());
+            }
+            time.runFor(200);
+        }
+    }
+
+    /** Also waits until the store holds exactly the objects that the segments need. */
+    void awaitSettled() {
+        awaitUploads();
+        for (int round = 0; leak().isPresent(); round++) {
+            if (round == DELETION_ROUNDS_MAX) {
+                throw new AssertionError("StoreConverges: " + leak().orElseThrow());
+            }
+            skipToDeletion();
+            awaitUploads();
+        }
+    }
+
+    /** Passes the time for which garbage is kept, without simulating its heartbeats. */
+    void skipToDeletion() {
+        time.runFor(Consensus.HEARTBEAT_MILLIS);
+        time.skipTo(time.millis() + GarbageDeletion.ABANDONED_MILLIS);
+        time.runFor(2_000);
+    }
+
+    private Optional<String> pendingUpload() {
+        ClusterMetadata state = cluster.consensus.state();
+        if (state.tiering().filter(tiering -> tiering.uploads().isEmpty()).isEmpty()) {
+            return Optional.of("the metadata has " + state.tiering());
+        }
+        for (TopicMetadata topic : state.topics().values()) {
+            for (SegmentMetadata segment : topic.segments()) {
+                if (topic.isTiered()
+                        && topic.isStable(segment.number())
+                        && segment.records() > 0
+                        && !segment.isGivenUp()
+                        && !segment.isUploaded()) {
+                    return Optional.of("%s of %s is not uploaded".formatted(segment, topic.name()));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<String> leak() {
+        Set<String> leaked = store.keys();
+        leaked.addAll(cluster.consensus.state().tiering().orElseThrow().garbage().keySet());
+        leaked.removeIf(key -> !owns(key) || isMarker(key) || unlisted.contains(key));
+        leaked.removeAll(referenced());
+        return leaked.isEmpty()
+                ? Optional.empty()
+                : Optional.of("no node deletes and forgets " + leaked);
+    }
+
+    /** Returns the keys of all objects that the segments need. */
+    SortedSet<String> referenced() {
+        return cluster.consensus.state().topics().values().stream()
+                .flatMap(topic -> topic.segments().stream())
+                .flatMap(segment -> segment.remote().stream())
+                .flatMap(this::keysOf)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    Stream<String> keysOf(RemoteCopy copy) {
+        return Stream.concat(
+                Stream.of(copy.key()),
+                copy.isManifest() ? piecesOf(copy.key()).stream() : Stream.empty());
+    }
+
+    List<String> piecesOf(String manifest) {
+        return manifests.computeIfAbsent(
+                manifest,
+                key ->
+                        store.stored(key).flatMap(Manifest::decode).stream()
+                                .flatMap(decoded -> decoded.pieces().stream())
+                                .map(piece -> piece.copy().key())
+                                .toList());
+    }
+
+    private boolean owns(String key) {
+        return cluster.consensus.state().tiering().filter(tiering -> tiering.owns(key)).isPresent();
+    }
+}
