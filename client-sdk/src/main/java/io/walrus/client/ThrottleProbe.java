@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds out whether a connection is slow because of a quota. Replies come in order, so it sends
  * HELLO on a second connection, and repeats that for as long as the node reports the user as
- * throttled. The timeouts stand still meanwhile. Used on the connection's context only.
+ * throttled. The timeouts pause meanwhile. Used on the connection's context only.
  *
  * <p>A connection does not start with HELLO, so the first question may reach a node without support
  * for quotas. Once any HELLO has shown that, the node is not asked until the client reconnects.
@@ -48,7 +48,7 @@ final class ThrottleProbe {
      * Creates a probe without connecting.
      *
      * @param isBusy whether the slow connection is open and has unanswered requests
-     * @param stopClocks gets the nanoseconds for which the timeouts should stand still
+     * @param stopClocks gets the nanoseconds for which the timeouts should pause
      */
     ThrottleProbe(
             Context context,

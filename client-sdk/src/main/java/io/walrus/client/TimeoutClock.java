@@ -2,7 +2,7 @@ package io.walrus.client;
 
 import java.util.function.LongSupplier;
 
-/** A monotonic clock that stands still while a quota delays requests. Thread-safe. */
+/** A monotonic clock that pauses while a quota delays requests. Thread-safe. */
 final class TimeoutClock implements LongSupplier {
     /** The clock shows {@code shownNanos} until the source reaches {@code endNanos}. */
     private record Stop(long shownNanos, long endNanos) {
