@@ -236,7 +236,7 @@ final class Downloads {
         if (slot.outage != null) {
             return ColdReadException.unavailable(segment, slot.outage);
         }
-        if (isStalled()) {
+        if (isStalled() || remote.isHanging()) {
             return ColdReadException.unavailable(
                     segment, "it has not answered for %d ms".formatted(LATE_MILLIS));
         }

@@ -98,6 +98,11 @@ public final class RemoteStore {
         return watch.problem();
     }
 
+    /** Returns whether the store has stopped answering, so that nobody should wait for it. */
+    public boolean isHanging() {
+        return watch.isHanging();
+    }
+
     /** Returns why this node cannot delete garbage, which stops neither uploads nor reads. */
     public Optional<String> deletionProblem() {
         return watch.faultOf(Access.DELETE);

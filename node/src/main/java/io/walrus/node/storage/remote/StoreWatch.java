@@ -37,10 +37,16 @@ final class StoreWatch {
     private Runnable onFault = () -> {};
     private long requests;
     private long errors;
+    private long endedNanos;
+
+    /** Whether the latest request to end has failed after a long wait. */
+    private boolean hasTimedOut;
+
     private String seenMarker = "";
 
     synchronized void start(LongSupplier clock, Runnable listener) {
         clockNanos = clock;
+        endedNanos = clock.getAsLong();
         onFault = listener;
     }
 
@@ -82,6 +88,10 @@ final class StoreWatch {
         startNanos.remove(Long.valueOf(began));
         requests += isWhole || error.isPresent() ? 1 : 0;
         errors += error.isPresent() ? 1 : 0;
+        if (isWhole || error.isPresent()) {
+            endedNanos = clockNanos.getAsLong();
+            hasTimedOut = error.isPresent() && isSlow(began);
+        }
         if (error.isPresent() || isSlow(began)) {
             faults.put(access, error.orElse("a request took more than " + SLOW_SECONDS + " s"));
             return onFault;
@@ -103,6 +113,12 @@ final class StoreWatch {
         }
         // The marker may be absent only because the store has refused to create it.
         return Optional.of("cannot write: " + write.get() + read.map("; "::concat).orElse(""));
+    }
+
+    /** One slow request does not count while others are answered. */
+    synchronized boolean isHanging() {
+        return hasTimedOut
+                || (!startNanos.isEmpty() && isSlow(startNanos.get(0)) && isSlow(endedNanos));
     }
 
     synchronized Optional<String> faultOf(Access access) {

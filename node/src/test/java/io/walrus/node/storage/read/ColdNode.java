@@ -64,6 +64,7 @@ final class ColdNode implements AutoCloseable {
                         draft -> {
                             draft.objectStore = objects.toString();
                             draft.kafkaPort = 0;
+                            draft.httpPort = 0;
                             draft.memoryBytesMax = (long) memoryMebibytes << 20;
                         });
         client = connect();
@@ -77,7 +78,11 @@ final class ColdNode implements AutoCloseable {
     }
 
     WalrusClient connect() {
-        return WalrusClient.create(vertx, new WalrusClientOptions().setAddresses(address()));
+        return connect(new WalrusClientOptions());
+    }
+
+    WalrusClient connect(WalrusClientOptions options) {
+        return WalrusClient.create(vertx, options.setAddresses(address()));
     }
 
     TopicMetadata topic(String name) {

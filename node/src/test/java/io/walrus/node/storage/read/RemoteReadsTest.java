@@ -7,15 +7,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.AppendId;
+import io.walrus.client.ClientMetrics;
 import io.walrus.client.Entry;
 import io.walrus.client.EntryBatch;
 import io.walrus.client.Place;
 import io.walrus.client.TakeOptions;
 import io.walrus.client.TopicGroup;
 import io.walrus.client.TopicGroupOptions;
+import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
+import io.walrus.client.WalrusClientOptions;
 import io.walrus.node.CliResult;
+import io.walrus.node.NodeFixture;
+import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.BackupCommand;
@@ -25,6 +30,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.report.EntryCount;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +43,9 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -302,6 +310,117 @@ final class RemoteReadsTest {
             assertThat(node.requests).hasValue(1);
         } finally {
             gate.complete(null);
+        }
+    }
+
+    @Test
+    void readDoesNotWaitForAStoreThatIsKnownToHang(@TempDir Path dir) throws IOException {
+        var gate = new CompletableFuture<Void>();
+        try (var node = new ColdNode(dir, 256)) {
+            seal(node, TOPIC, "cold");
+            node.offload(TOPIC);
+            node.fault =
+                    bytes -> {
+                        gate.join();
+                        return bytes;
+                    };
+            RemoteStore remote = NodeFixture.remoteOf(node.fixture.node());
+            var clockNanos = new AtomicLong();
+            remote.watch(() -> clockNanos.addAndGet(Duration.ofMinutes(1).toNanos()), () -> {});
+            String key = node.topic(TOPIC).firstSegment().remote().orElseThrow().key();
+            var unused = remote.call(RemoteStore.Lane.BACKGROUND, store -> store.read(key, 0, 1));
+            Awaitility.await().until(() -> node.requests.get() == 1);
+
+            short error = node.fetch(0, TOPIC).get(0).errorCode();
+            gate.complete(null);
+
+            assertThat(error).isEqualTo(Errors.KAFKA_STORAGE_ERROR.code());
+            assertThat(node.fetch(60_000, TOPIC).get(0).records().sizeInBytes()).isPositive();
+        } finally {
+            gate.complete(null);
+        }
+    }
+
+    @Test
+    void readerWithANamedCursorDelaysNoOtherRequestOfItsClient(@TempDir Path dir)
+            throws IOException {
+        var gate = new CompletableFuture<Void>();
+        try (var node = new ColdNode(dir, 256)) {
+            seal(node, TOPIC, "first", "second");
+            node.offload(TOPIC);
+            await(node.client.commit(TOPIC, "audit", 1));
+            node.fault =
+                    bytes -> {
+                        gate.join();
+                        return bytes;
+                    };
+            var retries = new AtomicInteger();
+            WalrusClient client =
+                    node.connect(
+                            new WalrusClientOptions()
+                                    .setMetrics(
+                                            new ClientMetrics() {
+                                                @Override
+                                                public void retried(Retry retry) {
+                                                    if (retry == Retry.READ) {
+                                                        retries.incrementAndGet();
+                                                    }
+                                                }
+                                            }));
+
+            Future<List<Entry>> history =
+                    client.reader(
+                                    TOPIC,
+                                    new TopicReaderOptions()
+                                            .setCursor("audit")
+                                            .setEndingAtEnd(true))
+                            .collect(Collectors.toList());
+            Awaitility.await().until(() -> node.requests.get() == 1);
+            Place recent = await(client.append(TOPIC, Buffer.buffer("recent")));
+            assertThat(await(client.read(TOPIC, recent, 100)).entries()).hasSize(1);
+            int refusedReads = retries.get();
+            gate.complete(null);
+
+            assertThat(refusedReads).as("cold reads that ended before the append").isZero();
+            assertThat(await(history))
+                    .extracting(entry -> entry.payload().toString())
+                    .containsExactly("second", "recent");
+            assertThat(await(client.cursorOffset(TOPIC, "audit"))).isEqualTo(3);
+        } finally {
+            gate.complete(null);
+        }
+    }
+
+    @Test
+    void consoleAndExportWaitForTheirDownloads(@TempDir Path dir) throws IOException {
+        try (var node = new ColdNode(dir, 256)) {
+            for (String topic : List.of("paged", "searched", "exported")) {
+                seal(node, topic, "needle");
+            }
+            node.offload("paged", "searched", "exported");
+
+            for (String path :
+                    List.of(
+                            "topics/paged/entries?segment=1&offset=0",
+                            "cluster/entries?topic=searched&search=eed")) {
+                var page =
+                        URI.create(
+                                "http://127.0.0.1:%d/api/v1/%s"
+                                        .formatted(node.fixture.node().httpPort(), path));
+                try (var in = page.toURL().openStream()) {
+                    assertThat(in.readAllBytes())
+                            .asString()
+                            .contains(
+                                    Base64.getEncoder()
+                                            .encodeToString(Buffer.buffer("needle").getBytes()));
+                }
+            }
+            assertThat(
+                            CliResult.of(node.address(), "topic export exported -", "")
+                                    .succeeded()
+                                    .out())
+                    .contains("needle");
+            assertThat(node.requests).hasValueGreaterThanOrEqualTo(3);
         }
     }
 
