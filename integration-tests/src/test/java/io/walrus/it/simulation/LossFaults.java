@@ -100,6 +100,10 @@ final class LossFaults {
      * Destroys all other machines, runs {@code node recover} on the survivor, and starts new ones.
      */
     void recover(Machine survivor, Joining joining) {
+        recover(survivor, joining, false);
+    }
+
+    void recover(Machine survivor, Joining joining, boolean adoptsObjects) {
         time.note(
                 "FAULT: only node %d survives, and new nodes join %s it"
                         .formatted(survivor.id, joining));
@@ -110,7 +114,8 @@ final class LossFaults {
         ClusterMetadata last = cluster.consensus.state();
         String store = last.node(survivor.id).orElseThrow().storeId();
         cluster.consensus.recover(
-                RecoveryPlan.of(last, survivor.id, store, last.clusterId()).recovered());
+                RecoveryPlan.of(last, survivor.id, store, last.clusterId(), adoptsObjects)
+                        .recovered());
         if (joining == Joining.BEFORE) {
             others.forEach(Machine::start);
             time.runFor(time.between(100, 2_000));
