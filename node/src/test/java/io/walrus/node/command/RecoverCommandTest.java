@@ -8,12 +8,15 @@ import static org.awaitility.Awaitility.await;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.raft.ClusterReplacedException;
 import io.walrus.node.Folders;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
 import io.walrus.node.assembly.StartFailure;
+import io.walrus.protocol.ConfigCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -21,6 +24,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -94,6 +98,36 @@ class RecoverCommandTest {
     }
 
     @Test
+    void objectsStayReadableAndAreAdoptedOnlyOnRequest() {
+        try (NodeFixture node = startWithStore();
+                RawClient client = node.connect()) {
+            var tiered =
+                    new ConfigCommand(
+                            "t",
+                            Map.of(
+                                    TopicSettings.REMOTE_STORAGE,
+                                    "true",
+                                    TopicSettings.LOCAL_RETENTION_MILLIS,
+                                    "1"));
+            client.ask("REGISTER t");
+            assertThat(client.ask("PUT t history")).isEqualTo("OK");
+            assertThat(client.ask("ROLL t")).isEqualTo("OK");
+            await().until(node.node().client().send(tiered)::succeeded);
+            await().atMost(Duration.ofSeconds(30)).until(() -> firstSegment(node).isOffloaded());
+        }
+
+        assertThat(recover(root.resolve("node"), NO_TERMINAL, "--yes")).as(output).isZero();
+        assertThat(output).contains("add --adopt-objects");
+        assertHistoryIsReadable(false);
+
+        assertThat(recover(root.resolve("node"), NO_TERMINAL, "--yes", "--adopt-objects"))
+                .as(output)
+                .isZero();
+        assertThat(output).contains("The objects are adopted");
+        assertHistoryIsReadable(true);
+    }
+
+    @Test
     void summaryWarnsAboutTransactions() {
         try (NodeFixture node = NodeFixture.start(root);
                 RawClient client = node.connect()) {
@@ -139,6 +173,25 @@ class RecoverCommandTest {
             assertThat(served(one, "CURSOR t reader")).isEqualTo("OK 1 1");
             assertThat(served(one, "TAKE t workers 1 100 600000 0")).endsWith("b");
         }
+    }
+
+    private void assertHistoryIsReadable(boolean isOwned) {
+        try (NodeFixture node = startWithStore();
+                RawClient client = node.connect()) {
+            assertThat(served(client, "READ t 1 0 1000")).endsWith("history");
+            String key = firstSegment(node).remote().orElseThrow().key();
+            assertThat(node.node().view().tiering().orElseThrow().owns(key)).isEqualTo(isOwned);
+        }
+    }
+
+    private NodeFixture startWithStore() {
+        return NodeFixture.start(
+                root.resolve("node"),
+                draft -> draft.objectStore = root.resolve("store").toString());
+    }
+
+    private static SegmentMetadata firstSegment(NodeFixture node) {
+        return node.node().view().topic("t").orElseThrow().firstSegment();
     }
 
     private static String served(RawClient client, String request) {
