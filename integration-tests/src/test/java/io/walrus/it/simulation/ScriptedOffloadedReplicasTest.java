@@ -2,18 +2,25 @@ package io.walrus.it.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.cli.backup.BackupCommands;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -82,6 +89,39 @@ final class ScriptedOffloadedReplicasTest {
                     tiered.awaitOffloaded();
 
                     tiered.assertEveryNodeReadsAll();
+                });
+    }
+
+    @Test
+    void readOfAFoldedSegmentIsRetriableUntilItIsUnfolded() {
+        TieredScript.run(
+                time,
+                tiered -> {
+                    int number = markFoldedDuringOutage(tiered);
+
+                    assertThat(((Reply.Err) tiered.read(number)).code())
+                            .isEqualTo(ErrorCode.NO_LEADER);
+
+                    tiered.store.set(SimulatedStore.Condition.UP);
+                    tiered.awaitOffloaded();
+                    tiered.assertEveryNodeReadsAll();
+                });
+    }
+
+    @Test
+    void backupWaitsUntilAFoldedSegmentIsUnfolded(@TempDir Path dir) {
+        TieredScript.run(
+                time,
+                tiered -> {
+                    markFoldedDuringOutage(tiered);
+                    time.afterMillis(1_000, () -> tiered.store.set(SimulatedStore.Condition.UP));
+                    Clients clients = tiered.script.clients;
+
+                    BackupCommands.Result result =
+                            clients.await(
+                                    BlockingClient.start(clients, new BackupCommands(dir)::backUp));
+
+                    assertThat(result).isEqualTo(new BackupCommands.Result(1, ""));
                 });
     }
 
@@ -197,6 +237,25 @@ final class ScriptedOffloadedReplicasTest {
                 });
     }
 
+    /** Returns the number of a segment that has its lost piece back, but cannot be unfolded yet. */
+    private int markFoldedDuringOutage(TieredScript tiered) {
+        tiered.offload(16);
+        time.runFor(30_000);
+        String key = tiered.awaitManifest();
+        var id = new SegmentId(TOPIC, numberOf(tiered, key));
+        tiered.store.lose(tiered.checks.piecesOf(key).get(1));
+        tiered.store.set(SimulatedStore.Condition.DOWN);
+        tiered.cluster
+                .consensus
+                .leader()
+                .orElseThrow()
+                .propose(new TieringCommand.MarkCopy(id, key, true));
+        time.runFor(500);
+        assertThat(tiered.missing()).hasSize(1);
+        tiered.store.repair();
+        return id.number();
+    }
+
     private void recover(TieredScript tiered, boolean adopts) {
         new LossFaults(tiered.script.clients)
                 .recover(tiered.cluster.machine(1), LossFaults.Joining.WITH, adopts);
@@ -225,12 +284,15 @@ final class ScriptedOffloadedReplicasTest {
 
     private static String lose(TieredScript tiered, String key) {
         tiered.store.lose(key);
-        SegmentMetadata row =
-                tiered.segments()
-                        .filter(one -> one.remote().map(RemoteCopy::key).equals(Optional.of(key)))
-                        .findFirst()
-                        .orElseThrow();
-        tiered.awaitMissing(row.number(), key);
+        tiered.awaitMissing(numberOf(tiered, key), key);
         return key;
+    }
+
+    private static int numberOf(TieredScript tiered, String key) {
+        return tiered.segments()
+                .filter(one -> one.remote().map(RemoteCopy::key).equals(Optional.of(key)))
+                .findFirst()
+                .orElseThrow()
+                .number();
     }
 }

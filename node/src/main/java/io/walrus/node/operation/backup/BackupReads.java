@@ -8,6 +8,8 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.PendingRestore;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicKind;
@@ -16,6 +18,7 @@ import io.walrus.node.operation.append.PartitionTransactions;
 import io.walrus.node.operation.append.PartitionTransactions.Cut;
 import io.walrus.node.operation.cursor.NamedCursors;
 import io.walrus.node.operation.cursor.SharedCursors;
+import io.walrus.node.operation.read.ReadErrors;
 import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.segment.Refusals;
@@ -173,6 +176,7 @@ public final class BackupReads {
                 .thenCompose(
                         cursor ->
                                 cut(topic, isExtended)
+                                        .thenApply(BackupReads::requireUnfolded)
                                         .thenApply(
                                                 cut ->
                                                         PartitionSnapshot.write(
@@ -206,6 +210,18 @@ public final class BackupReads {
                                                     count,
                                                     Optional.empty()));
                         });
+    }
+
+    /** A snapshot would list the intact pieces as lost too. */
+    private static Cut requireUnfolded(Cut cut) {
+        TopicMetadata topic = cut.topic();
+        for (SegmentMetadata segment : topic.segments()) {
+            if (segment.remote().filter(RemoteCopy::awaitsUnfolding).isPresent()) {
+                throw new RefusedException(
+                        ReadErrors.lost(new SegmentId(topic.name(), segment.number()), segment));
+            }
+        }
+        return cut;
     }
 
     private static boolean hasCoordinators(ClusterMetadata view) {

@@ -9,6 +9,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicName;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 
@@ -29,21 +30,33 @@ public final class ReadErrors {
                                 topic.beginning()));
     }
 
-    /** The error for a segment that is missing or was given up, with the way to continue. */
+    /**
+     * The error for a segment that is missing or was given up, with the way to continue. It is
+     * retryable while a folded segment may have intact pieces.
+     */
     public static Reply.Err lost(SegmentId segment, SegmentMetadata known) {
         if (known.isGivenUp()) {
             return givenUp(segment, known.loss());
         }
         if (known.isOffloaded()) {
             RemoteCopy copy = known.remote().orElseThrow();
+            if (copy.awaitsUnfolding()) {
+                // Unfolding needs the store, so the node must leave the retry to the client.
+                return new Reply.Err(
+                        Reason.STORE_UNAVAILABLE.code(),
+                        "segment %d of %s is being unfolded, because a part of it in %s; try again"
+                                .formatted(
+                                        segment.number(),
+                                        segment.topic(),
+                                        ColdReadException.UNAVAILABLE));
+            }
             return new Reply.Err(
                     ErrorCode.GONE,
-                    "segment %d of %s is kept only in the object store, where %s%s is missing or damaged. Bring that object back, or give it up with %s"
+                    "segment %d of %s is kept only in the object store, where %s is missing or damaged. Bring that object back, or give it up with %s"
                             .formatted(
                                     segment.number(),
                                     segment.topic(),
                                     copy.key(),
-                                    copy.isManifest() ? " or an object that it lists" : "",
                                     acceptLoss(segment.topic())));
         }
         String where =
