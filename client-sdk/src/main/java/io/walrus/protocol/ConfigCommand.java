@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  * policy then becomes {@code compact,delete}. The cluster's rule no longer applies.
  *
  * <p>{@code remote.storage.enable=true} also sets a local retention of one hour, unless the topic
- * or the request has a local limit.
+ * or the request has a local limit. It removes Kafka's {@code remote.log.copy.disable}.
  *
  * @param settings at least one name and its value; an empty value restores the default
  */

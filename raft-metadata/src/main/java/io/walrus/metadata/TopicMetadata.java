@@ -364,7 +364,7 @@ public record TopicMetadata(
 
     /** Returns whether sealed segments are uploaded, if the cluster has an object store. */
     public boolean isTiered() {
-        return Boolean.parseBoolean(settings.getOrDefault(TopicSettings.REMOTE_STORAGE, "").strip())
+        return TopicSettings.asksForUploads(settings)
                 && !isInternal()
                 && !TopicSettings.isCompacted(settings);
     }

@@ -33,6 +33,7 @@ public final class TopicSettings {
     public static final String COMPACTION_LAG_MILLIS_MAX = "max.compaction.lag.ms";
     public static final String DIRTY_RATIO_MIN = "min.cleanable.dirty.ratio";
     public static final String REMOTE_STORAGE = "remote.storage.enable";
+    public static final String REMOTE_COPY_DISABLED = "remote.log.copy.disable";
     public static final String LOCAL_RETENTION_MILLIS = "local.retention.ms";
     public static final String LOCAL_RETENTION_BYTES = "local.retention.bytes";
 
@@ -74,6 +75,15 @@ public final class TopicSettings {
         } catch (NumberFormatException notANumber) {
             return byDefault;
         }
+    }
+
+    /** Returns whether tiering is turned on, and no Kafka client has paused it. */
+    public static boolean asksForUploads(Map<String, String> settings) {
+        return isTrue(settings, REMOTE_STORAGE) && !isTrue(settings, REMOTE_COPY_DISABLED);
+    }
+
+    private static boolean isTrue(Map<String, String> settings, String name) {
+        return Boolean.parseBoolean(settings.getOrDefault(name, "").strip());
     }
 
     /** Returns whether the cleanup policy asks for compaction. */

@@ -72,6 +72,13 @@ final class HealthWaitTest {
     }
 
     @Test
+    void outageOfTheObjectStoreDoesNotPreventARestart() {
+        run(() -> health(METRICS, HealthCode.OBJECT_STORE_UNUSABLE));
+
+        assertThat(millis).isEqualTo(4_000);
+    }
+
+    @Test
     void clusterWithoutRedundancyIsNotCalledSafe() {
         run(() -> health(METRICS.replace(":3}", ":1}")));
 

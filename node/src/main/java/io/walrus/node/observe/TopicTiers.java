@@ -29,9 +29,7 @@ public final class TopicTiers {
         if (partition.isTiered()) {
             return view.tiering().isPresent() ? "on" : "no_store";
         }
-        return Boolean.parseBoolean(partition.settings().get(TopicSettings.REMOTE_STORAGE))
-                ? "compacted"
-                : "off";
+        return TopicSettings.asksForUploads(partition.settings()) ? "compacted" : "off";
     }
 
     private static Tiers ofSegment(String uploads, SegmentMetadata segment) {

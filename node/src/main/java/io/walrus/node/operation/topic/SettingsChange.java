@@ -103,11 +103,8 @@ public final class SettingsChange {
             ClusterMetadata view, TopicMetadata topic, Map<String, String> edits) {
         Map<String, String> wanted = new TreeMap<>(topic.settings());
         wanted.putAll(edits);
-        if ("true".equals(edits.get(TopicSettings.REMOTE_STORAGE))
-                && !wanted.containsKey(TopicSettings.LOCAL_RETENTION_BYTES)) {
-            // With Kafka's default, nothing would ever leave the nodes.
-            wanted.putIfAbsent(
-                    TopicSettings.LOCAL_RETENTION_MILLIS, Long.toString(LOCAL_MILLIS_DEFAULT));
+        if ("true".equals(edits.get(TopicSettings.REMOTE_STORAGE))) {
+            startTiering(wanted);
         }
         edits.keySet().forEach(name -> wanted.remove(name, ""));
         Optional<RetentionRule> rule =
@@ -122,6 +119,15 @@ public final class SettingsChange {
             rule = Optional.of(RetentionRule.EVERYTHING);
         }
         return commands(view, topic, stored(topic.settings(), wanted, optsIn), rule);
+    }
+
+    private static void startTiering(Map<String, String> wanted) {
+        wanted.remove(TopicSettings.REMOTE_COPY_DISABLED);
+        if (!wanted.containsKey(TopicSettings.LOCAL_RETENTION_BYTES)) {
+            // With Kafka's default, nothing would ever leave the nodes.
+            wanted.putIfAbsent(
+                    TopicSettings.LOCAL_RETENTION_MILLIS, Long.toString(LOCAL_MILLIS_DEFAULT));
+        }
     }
 
     /** Returns the metadata as these commands would leave it. */

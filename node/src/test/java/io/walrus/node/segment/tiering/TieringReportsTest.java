@@ -8,6 +8,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TieringCommand;
+import io.walrus.node.RawClient;
 import io.walrus.node.adapter.console.browser.BrowserPage;
 import io.walrus.node.adapter.console.browser.Chromium;
 import io.walrus.node.assembly.directory.RecoveryPlan;
@@ -25,8 +26,12 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -46,6 +51,7 @@ final class TieringReportsTest {
                         draft -> {
                             draft.objectStore = dir.resolve("store").toString();
                             draft.httpPort = 0;
+                            draft.kafkaPort = 0;
                             draft.monitorMillis = 100;
                         });
         cluster.cli("topic create t --tiered --keep-local-age 0s").succeeded();
@@ -99,6 +105,57 @@ final class TieringReportsTest {
     }
 
     @Test
+    void kafkaClientPausesUploadsAndTheCommandLineResumesThem() throws Exception {
+        var configs = Map.of("remote.storage.enable", "true", "remote.log.copy.disable", "true");
+        String address = "127.0.0.1:" + cluster.node(1).kafkaPort();
+        try (Admin admin = Admin.create(Map.<String, Object>of("bootstrap.servers", address))) {
+            admin.createTopics(List.of(new NewTopic("p", 1, (short) 1).configs(configs)))
+                    .all()
+                    .get();
+        }
+        cluster.run("PUT p a", "ROLL p");
+        assertThat(cluster.node(1).view().topic("p").orElseThrow().isTiered()).isFalse();
+
+        cluster.cli("topic config p --tiered").succeeded();
+        await().until(() -> segment(cluster, "p", 1).isUploaded());
+    }
+
+    @Test
+    void newMarkerAndATrimRecoverFromALostStore(@TempDir Path own) throws IOException {
+        Path store = own.resolve("store");
+        try (var one =
+                new BackupCluster(
+                        own.resolve("nodes"),
+                        1,
+                        draft -> {
+                            draft.objectStore = store.toString();
+                            draft.monitorMillis = 100;
+                        })) {
+            one.cli("topic create t --tiered --keep-local-age 0s").succeeded();
+            one.run("PUT t lost", "ROLL t");
+            await().until(() -> segment(one, "t", 1).isOffloaded());
+            one.run("CONFIG t local.retention.ms=-1", "PUT t kept", "ROLL t");
+            await().until(() -> segment(one, "t", 2).isUploaded());
+
+            Files.move(store, own.resolve("gone"));
+            Files.createDirectory(store);
+            try (var wire = RawClient.connect(one.node(1).clientPort())) {
+                assertThat(wire.ask("FETCH t 1 0")).contains("object store is unavailable");
+            }
+            String marker =
+                    RemoteStore.markerOf(one.node(1).view().tiering().orElseThrow().owner());
+            await().until(() -> one.ask("HEALTH").contains(marker));
+
+            new DirectoryStore(store).create(marker, new byte[0]);
+            one.cli("topic trim t@0 2:0 --yes").succeeded();
+            one.run("CONFIG t local.retention.ms=0");
+            await().until(() -> segment(one, "t", 2).isOffloaded());
+            assertThat(one.ask("FETCH t 2 0")).contains("kept");
+            await().until(() -> one.ask("HEALTH").contains("\"healthy\""));
+        }
+    }
+
+    @Test
     void missingObjectIsNamedAndCountsAsLost() {
         String key = first().remote().orElseThrow().key();
         ClusterMetadata view =
@@ -144,7 +201,6 @@ final class TieringReportsTest {
     @Test
     void consoleShowsWhereTheSegmentsAre() throws IOException {
         try (BrowserPage page = Chromium.orSkip(dir, TieringReportsTest.class).open()) {
-
             page.go(origin() + "/topics/t?tab=segments");
             page.awaitText("#tiers", "on the nodes", "in the object store", "to upload");
             page.awaitText("#rows", "on node 1 and in the object store");
@@ -153,6 +209,10 @@ final class TieringReportsTest {
 
     private static SegmentMetadata first() {
         return cluster.node(1).view().topic("t").orElseThrow().firstSegment();
+    }
+
+    private static SegmentMetadata segment(BackupCluster nodes, String topic, int number) {
+        return nodes.node(1).view().segment(new SegmentId(topic, number)).orElseThrow();
     }
 
     private static String origin() {

@@ -219,6 +219,12 @@ final class TopicConfigs {
                 ANY,
                 "Whether sealed segments are uploaded, if the cluster has an object store and the topic is not compacted.");
         applied(
+                TopicSettings.REMOTE_COPY_DISABLED,
+                BOOLEAN,
+                false,
+                ANY,
+                "Whether uploading and offloading are paused. Offloaded records remain readable.");
+        applied(
                 TopicSettings.LOCAL_RETENTION_MILLIS,
                 LONG,
                 -2,
@@ -242,14 +248,7 @@ final class TopicConfigs {
         ignored("follower.replication.throttled.replicas", LIST, "", ANY, OWN_RATE);
         ignored("index.interval.bytes", INT, 4_096, atLeast(0), OWN_FILES);
         ignored("leader.replication.throttled.replicas", LIST, "", ANY, OWN_RATE);
-
         ignored("preallocate", BOOLEAN, false, ANY, OWN_FILES);
-        ignored(
-                "remote.log.copy.disable",
-                BOOLEAN,
-                false,
-                ANY,
-                "remote.storage.enable=false stops uploads, and keeps the history readable");
         ignored(
                 "remote.log.delete.on.disable",
                 BOOLEAN,
@@ -369,7 +368,7 @@ final class TopicConfigs {
         var all = new TreeMap<String, String>();
         view.topic(topic).ifPresent(known -> all.putAll(known.settings()));
         all.putAll(set);
-        if (!"true".equals(all.get(TopicSettings.REMOTE_STORAGE))) {
+        if (!TopicSettings.asksForUploads(all)) {
             return Optional.empty();
         }
         if (TopicSettings.isCompacted(all)) {
