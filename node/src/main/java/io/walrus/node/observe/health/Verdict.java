@@ -42,6 +42,10 @@ public record Verdict(
                     HealthCode.SEGMENTS_UNAVAILABLE,
                     HealthCode.GROUP_NOT_LOADED);
 
+    /** The details of these reasons may name any topic or group, or the object store's location. */
+    private static final Set<HealthCode> CONFIDENTIAL =
+            Set.of(HealthCode.LIMIT_REACHED, HealthCode.OBJECT_STORE_UNUSABLE);
+
     /** The verdict of a node that is starting or stopping. */
     public static Verdict notServing(int node) {
         return new Verdict(
@@ -141,13 +145,15 @@ public record Verdict(
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Omits the nodes' notes and the details of limits, which may name any topic or group. */
-    public Verdict withoutLimitDetails() {
+    /**
+     * Omits the nodes' notes and the details that a team without the overview rights must not see.
+     */
+    public Verdict confined() {
         List<HealthReason> general =
                 reasons.stream()
                         .map(
                                 one ->
-                                        one.code() == HealthCode.LIMIT_REACHED
+                                        CONFIDENTIAL.contains(one.code())
                                                 ? HealthReason.of(one.code(), one.node())
                                                 : one)
                         .toList();

@@ -112,7 +112,7 @@ public final class HttpReports {
     /** The cluster's verdict with its reasons, as JSON. It names only the visible topics. */
     public CompletionStage<String> verdict(Predicate<String> visible, boolean isConfined) {
         return status.verdict()
-                .thenApply(verdict -> isConfined ? verdict.withoutLimitDetails() : verdict)
+                .thenApply(verdict -> isConfined ? verdict.confined() : verdict)
                 .thenApply(verdict -> verdict.toJson(visible).encode());
     }
 

@@ -170,7 +170,7 @@ public final class NodeReports {
         return isPeer
                 ? status.condition().thenApply(NodeCondition::toJson)
                 : status.verdict()
-                        .thenApply(verdict -> isConfined ? verdict.withoutLimitDetails() : verdict)
+                        .thenApply(verdict -> isConfined ? verdict.confined() : verdict)
                         .thenApply(verdict -> withCounts(verdict, visible));
     }
 

@@ -3,6 +3,7 @@ package io.walrus.node.storage.read;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,8 @@ final class Downloads {
     /** A gibibyte takes 274 such ranges. */
     private static final int RANGE_BYTES = 3_840 << 10;
 
+    private static final System.Logger LOG = EscapingLogger.named(Downloads.class.getName());
+    private static final long LOG_MILLIS = 60_000;
     private static final int SLOTS_MAX = 1_024;
     private static final long TICK_MILLIS = 50;
 
@@ -150,6 +154,7 @@ final class Downloads {
     private final Ticker ticker;
     private final long limitBytes;
     private final Map<ObjectRange.Id, Slot> slots = new LinkedHashMap<>();
+    private final AtomicLong nextLogMillis = new AtomicLong();
     private final long originNanos;
     private long arrivedMillis;
     private long heldBytes;
@@ -376,8 +381,21 @@ final class Downloads {
                 found -> end(slot, found.orElse(null), null),
                 failure -> {
                     OutOfMemory.check(failure);
-                    end(slot, null, RemoteStore.describe(failure));
+                    end(slot, null, logged(failure));
                 });
+    }
+
+    /** Returns the text for readers, who must not learn the store's location from the cause. */
+    private String logged(Throwable failure) {
+        long now = nowMillis();
+        long due = nextLogMillis.get();
+        if (now >= due && nextLogMillis.compareAndSet(due, now + LOG_MILLIS)) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "a download from the object store failed: {0}",
+                    RemoteStore.describe(failure));
+        }
+        return "a download has failed, and the node has logged the cause";
     }
 
     private void end(Slot slot, @Nullable Object value, @Nullable String outage) {

@@ -216,6 +216,22 @@ final class VerdictTest {
     }
 
     @Test
+    void teamLearnsOfAnOutageButNotWhereTheStoreIs() {
+        var reason = HealthReason.of(HealthCode.OBJECT_STORE_UNUSABLE, 1, "cannot read s3://vault");
+        var verdict =
+                new Verdict(
+                        1,
+                        List.of(reason),
+                        List.of(),
+                        UpgradeStatus.UNKNOWN,
+                        List.of("It uses s3://vault."));
+
+        assertThat(verdict.confined().toJson(topic -> true).encode())
+                .contains("object_store_unusable")
+                .doesNotContain("vault");
+    }
+
+    @Test
     void conditionKeepsTheKeysThatOtherNodesRead() {
         String json =
                 """

@@ -265,7 +265,8 @@ final class RemoteReadsTest {
                             client.get(TOPIC),
                             group.take(AT_ONCE))) {
                 assertThatThrownBy(() -> await(read))
-                        .hasMessageContainingAll("object store", "the cable is cut")
+                        .hasMessageContainingAll("object store", "logged the cause")
+                        .hasMessageNotContaining("the cable is cut")
                         .isInstanceOfSatisfying(
                                 WalrusClientException.class,
                                 error -> assertThat(error.mayRetry()).isTrue());
