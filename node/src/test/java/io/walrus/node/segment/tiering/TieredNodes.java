@@ -75,7 +75,7 @@ final class TieredNodes implements AutoCloseable {
     final Set<Integer> stalled = new TreeSet<>();
 
     /** The budget of node 1. */
-    final MemoryBudget memory = new MemoryBudget(64 << 20);
+    final MemoryBudget memory = new MemoryBudget(128 << 20);
 
     final List<String> requests = new ArrayList<>();
     final ObjectStore objects;

@@ -194,13 +194,14 @@ final class TransfersTest {
 
         nodes.runFor(3_000);
         assertThat(nodes.row(1).isUploaded()).isTrue();
-        assertThat(nodes.requests).containsExactly("commit", "read", "read");
+        assertThat(nodes.requests).containsExactly("commit", "read");
     }
 
     @Test
     void offloadingTakesOneRequest() {
-        nodes.seal(TOPIC, noise(9, 1 << 20), 9);
+        nodes.seal(TOPIC, noise(17, 1 << 20), 17);
         nodes.runFor(120_000);
+        assertThat(nodes.requests).containsExactly("commit", "read", "read");
         nodes.requests.clear();
 
         nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_MILLIS, "0");
@@ -211,7 +212,7 @@ final class TransfersTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0,2", "64,1"})
+    @CsvSource({"0,2", "128,1"})
     void uploadsReserveMemoryAndOneAlwaysRuns(long usedMebibytes, int running) {
         nodes.memory.newReservation().add(usedMebibytes << 20);
         nodes.stalled.add(1);
@@ -221,7 +222,7 @@ final class TransfersTest {
 
         nodes.runFor(5_000);
         assertThat(nodes.begun()).hasSize(running);
-        assertThat(nodes.memory.usedBytes()).isEqualTo((usedMebibytes + 8L * running) << 20);
+        assertThat(nodes.memory.usedBytes()).isEqualTo((usedMebibytes + 16L * running) << 20);
 
         nodes.stalled.clear();
         nodes.runFor(5_000);
