@@ -30,6 +30,14 @@ public final class ObjectStores {
                 : S3Location.parse(location).toString();
     }
 
+    /** Returns whether two normalized locations differ at most in their parameters. */
+    public static boolean holdSameObjects(String one, String other) {
+        return one.equals(other)
+                || (!isDirectory(one)
+                        && !isDirectory(other)
+                        && S3Location.parse(one).url().equals(S3Location.parse(other).url()));
+    }
+
     /**
      * Opens a store without sending a request.
      *

@@ -2,7 +2,6 @@ package io.walrus.node.observe.health;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.Tiering;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
@@ -46,7 +45,7 @@ public final class LocalFaults {
     /** Returns what is wrong with a node's use of the object store, although no client notices. */
     public static List<String> storeWarnings(int node, ClusterMetadata view, RemoteStore remote) {
         List<String> warnings = new ArrayList<>();
-        Optional<String> used = view.tiering().map(Tiering::location);
+        Optional<String> used = view.tiering().map(remote::locationOf);
         Optional<String> own = remote.configured();
         if (used.isPresent() && own.isPresent() && !used.equals(own)) {
             warnings.add(

@@ -1,6 +1,7 @@
 package io.walrus.node.storage.remote;
 
 import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.ObjectStores;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Tiering;
 import io.walrus.node.storage.remote.StoreWatch.Access;
@@ -86,6 +87,16 @@ public final class RemoteStore {
     /** Returns the location that this node was started with. */
     public Optional<String> configured() {
         return setup.map(Setup::location).filter(location -> !location.isEmpty());
+    }
+
+    /**
+     * Returns the cluster's location, with this node's parameters if it names the same bucket and
+     * prefix.
+     */
+    public String locationOf(Tiering tiering) {
+        return configured()
+                .filter(own -> ObjectStores.holdSameObjects(own, tiering.location()))
+                .orElse(tiering.location());
     }
 
     /** Returns a name that no other node or cluster chooses. */
@@ -220,7 +231,7 @@ public final class RemoteStore {
     }
 
     private MarkedStore marked(Tiering tiering) throws IOException {
-        return new MarkedStore(open(tiering.location()), tiering.owner(), watch);
+        return new MarkedStore(open(locationOf(tiering)), tiering.owner(), watch);
     }
 
     /** The lock lets only one thread open a store. */

@@ -21,10 +21,15 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class StoreRegistrationTest {
     private interface Fault {
@@ -78,6 +83,30 @@ final class StoreRegistrationTest {
                 .singleElement()
                 .asString()
                 .contains("--object-store b", "store a");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "s3://bucket/a?sse=AES256, s3://bucket/a?sse=AES256",
+        "s3://bucket/b?sse=AES256, s3://bucket/a"
+    })
+    void nodeUsesItsOwnParametersOnlyForTheSameBucketAndPrefix(String own, String expected) {
+        upgrade();
+        metadata.apply(new TieringCommand.UseObjectStore("s3://bucket/a", "x-n2"));
+        List<String> opened = new ArrayList<>();
+        RemoteStore.Opener opener =
+                location -> {
+                    opened.add(location);
+                    return new DirectoryStore(dir);
+                };
+        var remote = new RemoteStore();
+        remote.connect(
+                new RemoteStore.Setup(
+                        own, opener, lane -> Runnable::run, metadata::view, new Random(1)));
+
+        assertThat(remote.mark(tiering(), Optional.empty())).isCompleted();
+
+        assertThat(opened).containsExactly(expected);
     }
 
     @Test
