@@ -41,6 +41,9 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
      */
     public static final int FOLDED_PARTS_MAX = 1_024;
 
+    /** A restore turns a folded segment into one local segment, which is uploaded as one object. */
+    private static final long FOLDED_BYTES_MAX = 16L << 30;
+
     /** Rewriting a large segment is costly, and most topics remove theirs within a week. */
     private static final long LARGE_AGE_MILLIS = TimeUnit.DAYS.toMillis(8);
 
@@ -57,7 +60,7 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
 
     private enum Method {
         REWRITE,
-        /** No entry is copied, so neither the size nor the age of a segment matters. */
+        /** No entry is copied, so a run may be larger, and its age does not matter. */
         FOLD
     }
 
@@ -188,7 +191,7 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
             run.add(segment, size);
             boolean isAffordable =
                     method == Method.FOLD
-                            ? run.parts <= FOLDED_PARTS_MAX
+                            ? run.parts <= FOLDED_PARTS_MAX && run.bytes <= FOLDED_BYTES_MAX
                             : !outweighs
                                     && run.parts <= PARTS_MAX
                                     && run.bytes <= bytesMax

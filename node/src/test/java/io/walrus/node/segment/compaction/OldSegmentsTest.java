@@ -102,17 +102,27 @@ final class OldSegmentsTest {
     }
 
     @Test
-    void foldingIgnoresSizeAndAgeButKeepsTheBoundaries() {
+    void foldingIgnoresAgeButKeepsTheBoundaries() {
         folds = true;
         restored = 10;
-        age(5 * 24, 1 << 30);
+        age(5 * 24, 32 << 20);
         assertThat(sealed.size()).isLessThan(70);
 
-        age(10_000, 1 << 30);
+        age(10_000, 8 << 20);
 
         assertThat(sealed).hasSizeLessThan(100).map(SegmentMetadata::number).startsWith(1, 11);
         assertThat(sealed.stream().mapToInt(one -> one.parts().size()).max().orElseThrow())
                 .isBetween(OldSegments.FOLDED_PARTS_MAX / 2, OldSegments.FOLDED_PARTS_MAX);
+    }
+
+    @Test
+    void foldedSegmentsStopAtASizeThatCanBeRestored() {
+        folds = true;
+
+        age(1_000, 1 << 30);
+
+        assertThat(sealed.stream().mapToInt(one -> one.parts().size()).max().orElseThrow())
+                .isBetween(9, 16);
     }
 
     /** Seals a segment each hour, and carries out the plan once a day. */
