@@ -177,7 +177,7 @@ public final class GarbageDeletion {
 
     /** An absent manifest was deleted by an earlier attempt, after its pieces. */
     private CompletionStage<List<String>> piecesIn(String key, byte[] bytes, boolean mayReadAgain) {
-        Optional<Manifest> manifest = Manifest.decode(bytes);
+        Optional<Manifest> manifest = Manifest.decode(bytes).filter(one -> one.belongsAt(key));
         if (manifest.isEmpty() && bytes.length > 0) {
             if (mayReadAgain) {
                 return piecesOf(key, false);

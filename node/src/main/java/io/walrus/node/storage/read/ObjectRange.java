@@ -3,6 +3,7 @@ package io.walrus.node.storage.read;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.StoreException;
 import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.storage.engine.StorageFailures;
 import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.RemoteStore;
@@ -22,11 +23,15 @@ record ObjectRange<T>(Id id, Class<T> type, Function<byte[], T> parser) {
 
     record Id(String key, long position, int length) {}
 
-    static ObjectRange<Manifest> ofManifest(RemoteCopy copy) {
+    static ObjectRange<Manifest> ofManifest(SegmentMetadata row) {
+        RemoteCopy copy = row.remote().orElseThrow();
         return new ObjectRange<>(
                 new Id(copy.key(), 0, copy.tailBytes()),
                 Manifest.class,
-                bytes -> Manifest.decode(bytes).orElseThrow(ObjectRange::damagedManifest));
+                bytes ->
+                        Manifest.decode(bytes)
+                                .filter(one -> one.describes(row))
+                                .orElseThrow(ObjectRange::damagedManifest));
     }
 
     /** Completes with empty if the object is missing, or if two downloads in a row are damaged. */

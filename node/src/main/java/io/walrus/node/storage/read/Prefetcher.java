@@ -93,7 +93,7 @@ final class Prefetcher {
             RemoteCopy copy = row.remote().orElseThrow();
             if (copy.isManifest()
                     && !objects.isOpen(copy)
-                    && !downloads.prefetch(ObjectRange.ofManifest(copy))) {
+                    && !downloads.prefetch(ObjectRange.ofManifest(row))) {
                 skip(copy);
                 return;
             }

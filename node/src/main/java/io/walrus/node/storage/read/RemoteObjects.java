@@ -56,7 +56,7 @@ final class RemoteObjects {
         if (offset >= endOf(whole)) {
             return List.of();
         }
-        List<Piece> all = whole.copy().isManifest() ? listedIn(whole.copy()) : List.of(whole);
+        List<Piece> all = whole.copy().isManifest() ? listedIn(row) : List.of(whole);
         int first = 0;
         while (first < all.size() && endOf(all.get(first)) <= offset) {
             first++;
@@ -64,10 +64,11 @@ final class RemoteObjects {
         return all.subList(first, all.size());
     }
 
-    private List<Piece> listedIn(RemoteCopy manifest) {
+    private List<Piece> listedIn(SegmentMetadata row) {
+        RemoteCopy manifest = row.remote().orElseThrow();
         Listed known = cache.find(manifest.key(), Listed.class, 0);
         if (known == null) {
-            ObjectRange<Manifest> range = ObjectRange.ofManifest(manifest);
+            ObjectRange<Manifest> range = ObjectRange.ofManifest(row);
             known =
                     cache.keep(
                             manifest.key(),

@@ -4,6 +4,7 @@ import static io.walrus.node.segment.tiering.TieredNodes.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
@@ -127,6 +128,34 @@ final class FolderTest {
 
         assertThat(nodes.copy(number).isManifestLost()).isTrue();
         assertThat(folded()).anyMatch(segment -> segment.number() > SEGMENTS);
+    }
+
+    @Test
+    void wrongManifestDoesNotExpireThePiecesOfAnotherSegment() throws IOException {
+        String expired = fold().remote().orElseThrow().key();
+        nodes.create("other");
+        nodes.set("other", TopicSettings.LOCAL_RETENTION_MILLIS, "0");
+        IntStream.range(0, SEGMENTS).forEach(i -> nodes.seal("other"));
+        nodes.runFor(30_000);
+        byte[] live =
+                nodes.objects.read(
+                        nodes.topic("other").segments().stream()
+                                .flatMap(one -> one.remote().stream())
+                                .filter(RemoteCopy::isManifest)
+                                .findFirst()
+                                .orElseThrow()
+                                .key());
+        nodes.objects.replace(expired, live);
+
+        nodes.apply(new MetadataCommand.DeleteTopic(TOPIC, nodes.topic(TOPIC).id()));
+        nodes.runFor(100_000);
+
+        assertThat(nodes.keys())
+                .doesNotContain(expired)
+                .containsAll(
+                        Manifest.decode(live).orElseThrow().pieces().stream()
+                                .map(piece -> piece.copy().key())
+                                .toList());
     }
 
     private void seal(int segments) {

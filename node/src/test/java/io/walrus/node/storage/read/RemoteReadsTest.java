@@ -20,6 +20,7 @@ import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.node.CliResult;
 import io.walrus.node.NodeFixture;
+import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
@@ -464,6 +465,30 @@ final class RemoteReadsTest {
             assertThat(await(group.take(AT_ONCE)))
                     .singleElement()
                     .matches(entry -> entry.deliveries() == 2);
+        }
+    }
+
+    @Test
+    void wrongManifestMakesItsSegmentMissing(@TempDir Path dir) throws IOException {
+        try (var node = new ColdNode(dir, 256)) {
+            seal(node, TOPIC, "first");
+            seal(node, TOPIC, "second");
+            node.offload(TOPIC);
+            node.fold(TOPIC);
+            byte[] right = Files.readAllBytes(node.firstObject(TOPIC));
+            var wrong = new Manifest(Manifest.decode(right).orElseThrow().pieces().subList(0, 1));
+            Files.write(node.firstObject(TOPIC), Arrays.copyOf(wrong.encode(), right.length));
+
+            assertThat(await(node.client.send(new Command.Read(TOPIC, 2, 0, 1_000))))
+                    .isInstanceOf(Reply.Err.class);
+            Awaitility.await()
+                    .until(
+                            () ->
+                                    node.topic(TOPIC)
+                                            .firstSegment()
+                                            .remote()
+                                            .orElseThrow()
+                                            .isManifestLost());
         }
     }
 
