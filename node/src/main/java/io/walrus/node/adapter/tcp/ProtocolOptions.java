@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.tcp;
 
-
 /**
  * Settings and limits of client connections.
  *
