@@ -207,7 +207,8 @@ class TopicImportTest extends CliAtServer {
 
         assertStored(1);
         assertThat(run("topic", "export", "t", dir + "/new/").err()).contains("expected a file");
-        assertThat(run("backup", "s3://bucket/backup").err()).contains("URLs are not supported");
+        assertThat(run("topic", "export", "t", "s3://bucket/t.jsonl").err())
+                .contains("URLs are not supported");
     }
 
     @Test
