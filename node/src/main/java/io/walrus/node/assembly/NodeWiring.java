@@ -71,6 +71,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -86,7 +87,7 @@ public final class NodeWiring {
     private static final System.Logger LOG = System.getLogger(NodeWiring.class.getName());
     private static final long LEASE_SYNC_MILLIS = 100;
     private static final long READY_MILLIS_MAX = 60_000;
-    private static final long STORE_STOP_MILLIS_MAX = 1_000;
+    private static final long BRIEF_STOP_MILLIS_MAX = 1_000;
     private static final int PEER_CONNECTIONS_PER_LOOP = 2;
     private static final int PEER_CONNECT_MILLIS = 1_000;
 
@@ -628,17 +629,23 @@ public final class NodeWiring {
         if (store != null) {
             store.remote().close();
         }
-        return Future.fromCompletionStage(
-                        scheduler.within(
-                                STORE_STOP_MILLIS_MAX, storeThreads.stop(), TimeoutException::new),
-                        vertx.getOrCreateContext())
-                .otherwiseEmpty();
+        return awaitBriefly(storeThreads.stop());
     }
 
     private Future<Void> stopAudit() {
-        return Future.fromCompletionStage(access.audit().flush(), vertx.getOrCreateContext())
-                .otherwiseEmpty()
-                .andThen(flushed -> auditThread.close());
+        return awaitBriefly(access.audit().flush()).andThen(flushed -> auditThread.close());
+    }
+
+    /** A store or a disk that hangs must not keep the node from stopping. */
+    private Future<Void> awaitBriefly(CompletionStage<Void> stopped) {
+        // A failed start stops twice, and the second time has no timers.
+        if (scheduler.isClosed()) {
+            return Future.succeededFuture();
+        }
+        return Future.fromCompletionStage(
+                        scheduler.within(BRIEF_STOP_MILLIS_MAX, stopped, TimeoutException::new),
+                        vertx.getOrCreateContext())
+                .otherwiseEmpty();
     }
 
     private Future<Void> stopMaintenance() {

@@ -34,6 +34,11 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
         timers.setRemoveOnCancelPolicy(true);
     }
 
+    /** Returns whether work that is scheduled now would be discarded. */
+    public boolean isClosed() {
+        return timers.isShutdown();
+    }
+
     @Override
     public long nanoTime() {
         return System.nanoTime();

@@ -7,7 +7,6 @@ import io.walrus.protocol.Reply;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Records who changed rights, ran a destructive command or failed to log in. Any thread may call,
@@ -22,8 +21,6 @@ public final class AuditLog {
 
     /** Starts the outcome of an action that may have taken effect. */
     public static final String UNKNOWN = "unknown: ";
-
-    private static final long FLUSH_SECONDS_MAX = 2;
 
     private volatile Optional<AuditQueue> queue = Optional.empty();
 
@@ -56,11 +53,9 @@ public final class AuditLog {
         return (err.code().mayHaveHappened() ? UNKNOWN : "") + err.code() + ": " + err.message();
     }
 
-    /** Writes the pending events and summaries. The stage fails if the sink hangs. */
+    /** Writes the pending events and summaries. The stage waits as long as the sink does. */
     public CompletionStage<Void> flush() {
-        return queue.map(AuditQueue::flush)
-                .orElseGet(CompletableFuture::allOf)
-                .orTimeout(FLUSH_SECONDS_MAX, TimeUnit.SECONDS);
+        return queue.map(AuditQueue::flush).orElseGet(CompletableFuture::allOf);
     }
 
     private void add(Client client, String kind, String action, String outcome) {
