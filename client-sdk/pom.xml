@@ -167,7 +167,7 @@
       <plugin>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
-          <excludePackageNames>io.walrus.internal,io.walrus.internal.*</excludePackageNames>
+          <excludePackageNames>io.walrus.internal,io.walrus.internal.store</excludePackageNames>
         </configuration>
       </plugin>
     </plugins>

@@ -53,7 +53,7 @@ class DocumentedPackagesTest {
 
     /**
      * Javadoc lists what a Java module exports, or else the files that the POM includes, without
-     * the package that the POM excludes.
+     * the packages that the POM excludes.
      */
     private static Set<String> documented(String module) throws IOException {
         Path descriptor = ROOT.resolve(module).resolve("src/main/java/module-info.java");
@@ -65,7 +65,9 @@ class DocumentedPackagesTest {
         var packages =
                 new TreeSet<>(
                         matcher.results().map(found -> found.group(1).replace('/', '.')).toList());
-        EXCLUDE.matcher(pom).results().forEach(found -> packages.remove(found.group(1)));
+        EXCLUDE.matcher(pom)
+                .results()
+                .forEach(found -> packages.removeAll(Set.of(found.group(1).split(","))));
         return packages;
     }
 
