@@ -141,9 +141,11 @@ final class OperatorSimulationTest {
                     operator.partitions.stream().anyMatch(OperatorSimulationTest::hasEverything),
                     Situation.ALL_AT_ONCE);
         }
+        // Packed blocks use zstd, so another codec shows that a producer's batch was fetched whole.
         operator.reachIf(
-                batches.observed.containsAll(
-                        List.of("forwarded plain", "fetched lz4", "fetched zstd")),
+                batches.observed.containsAll(List.of("forwarded plain", "fetched zstd"))
+                        && !Collections.disjoint(
+                                batches.observed, List.of("fetched lz4", "fetched snappy")),
                 Situation.WHOLE_BATCHES);
         operator.step(List.of(workload::transact));
         workload.endTransactions();
