@@ -72,7 +72,7 @@ class StandardAuthorizerTest {
                                     ChangeAccess.ofAcls(acls, List.of()).enforcing(isEnforced)));
             String host = oneOf(random, HOSTS);
             for (String user : List.of("alice", "ANONYMOUS")) {
-                // A user who has logged in is denied by default, even if logins are optional.
+                // An authenticated user is denied by default, even if logins are optional.
                 try (var metrics = new Metrics();
                         var kafka =
                                 authorizerOf(

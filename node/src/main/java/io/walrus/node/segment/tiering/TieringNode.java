@@ -61,9 +61,7 @@ public record TieringNode(
                         .stream().min(Integer::compare).orElse(0);
     }
 
-    /**
-     * Returns whether this node leads the partition, or stands in for a leader that is not live.
-     */
+    /** Returns whether this node leads the partition, or acts for a leader that is not live. */
     boolean isResponsibleFor(TopicMetadata topic) {
         int leader = topic.lastSegment().leaderNode();
         return leader == self.nodeId() || (!liveNodes.get().contains(leader) && isFirstLive());

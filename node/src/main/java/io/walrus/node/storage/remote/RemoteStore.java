@@ -109,7 +109,7 @@ public final class RemoteStore {
         return watch.problem();
     }
 
-    /** Returns whether the store has stopped answering, so that nobody should wait for it. */
+    /** Returns whether the store has stopped answering, so that reads should fail at once. */
     public boolean isHanging() {
         return watch.isHanging();
     }
