@@ -87,7 +87,8 @@ public final class NodeWiring {
     private static final System.Logger LOG = System.getLogger(NodeWiring.class.getName());
     private static final long LEASE_SYNC_MILLIS = 100;
     private static final long READY_MILLIS_MAX = 60_000;
-    private static final long BRIEF_STOP_MILLIS_MAX = 1_000;
+    private static final long STORE_STOP_MILLIS_MAX = 1_000;
+    private static final long AUDIT_FLUSH_MILLIS_MAX = 2_000;
     private static final int PEER_CONNECTIONS_PER_LOOP = 2;
     private static final int PEER_CONNECT_MILLIS = 1_000;
 
@@ -629,21 +630,18 @@ public final class NodeWiring {
         if (store != null) {
             store.remote().close();
         }
-        return awaitBriefly(storeThreads.stop());
+        return awaitAtMost(STORE_STOP_MILLIS_MAX, storeThreads.stop());
     }
 
     private Future<Void> stopAudit() {
-        return awaitBriefly(access.audit().flush()).andThen(flushed -> auditThread.close());
+        return awaitAtMost(AUDIT_FLUSH_MILLIS_MAX, access.audit().flush())
+                .andThen(flushed -> auditThread.close());
     }
 
     /** A store or a disk that hangs must not keep the node from stopping. */
-    private Future<Void> awaitBriefly(CompletionStage<Void> stopped) {
-        // A failed start stops twice, and the second time has no timers.
-        if (scheduler.isClosed()) {
-            return Future.succeededFuture();
-        }
+    private Future<Void> awaitAtMost(long millis, CompletionStage<Void> stopped) {
         return Future.fromCompletionStage(
-                        scheduler.within(BRIEF_STOP_MILLIS_MAX, stopped, TimeoutException::new),
+                        scheduler.within(millis, stopped, TimeoutException::new),
                         vertx.getOrCreateContext())
                 .otherwiseEmpty();
     }

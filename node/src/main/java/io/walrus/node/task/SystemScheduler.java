@@ -1,9 +1,12 @@
 package io.walrus.node.task;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * The system's clocks, and timers on one thread that belongs to the node. The thread exists only
@@ -34,11 +37,6 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
         timers.setRemoveOnCancelPolicy(true);
     }
 
-    /** Returns whether work that is scheduled now would be discarded. */
-    public boolean isClosed() {
-        return timers.isShutdown();
-    }
-
     @Override
     public long nanoTime() {
         return System.nanoTime();
@@ -59,6 +57,18 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
         ScheduledFuture<?> timer =
                 timers.schedule(() -> run(work), delayMillis, TimeUnit.MILLISECONDS);
         return () -> timer.cancel(false);
+    }
+
+    /** A closed scheduler cannot measure time, so an unfinished stage is late at once. */
+    @Override
+    public <T> CompletionStage<T> within(
+            long millisMax, CompletionStage<T> outcome, Supplier<Throwable> late) {
+        CompletableFuture<T> first =
+                Scheduler.super.within(millisMax, outcome, late).toCompletableFuture();
+        if (timers.isShutdown() && !first.isDone()) {
+            first.completeExceptionally(late.get());
+        }
+        return first;
     }
 
     private static void run(Runnable work) {
