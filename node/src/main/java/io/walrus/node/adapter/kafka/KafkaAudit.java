@@ -19,6 +19,10 @@ import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.LeaveGroupResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
@@ -26,6 +30,7 @@ import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.LeaveGroupRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +57,8 @@ final class KafkaAudit {
                     Map.entry(
                             ApiKeys.INCREMENTAL_ALTER_CONFIGS, KafkaAudit::incrementalAlterConfigs),
                     Map.entry(ApiKeys.DELETE_GROUPS, KafkaAudit::deleteGroups),
+                    Map.entry(ApiKeys.LEAVE_GROUP, KafkaAudit::leaveGroup),
+                    Map.entry(ApiKeys.INIT_PRODUCER_ID, KafkaAudit::initProducerId),
                     Map.entry(ApiKeys.OFFSET_DELETE, KafkaAudit::offsetDelete),
                     Map.entry(ApiKeys.OFFSET_COMMIT, KafkaAudit::offsetCommit));
 
@@ -66,6 +73,12 @@ final class KafkaAudit {
     /** Limits the work for an id that is repeated in the event of each partition. */
     private static final String GROUP_AND_PARTITION = "%.255s %.255s@%d";
 
+    /** Kafka's admin client generates such an id, unless it is configured with one. */
+    private static final String ADMIN_CLIENT_PREFIX = "adminclient-";
+
+    /** Whether the connection has acted as a member of a classic group. */
+    private volatile boolean isMember;
+
     /** The group of the last successful commit that was recorded. */
     private volatile @Nullable String committedGroup;
 
@@ -75,7 +88,11 @@ final class KafkaAudit {
 
     /** Records a request that has ended with a reply or with a failure. */
     void record(KafkaRequest request, @Nullable KafkaReply reply, @Nullable Throwable failure) {
-        Row row = ROWS.get(request.body().apiKey());
+        ApiKeys key = request.body().apiKey();
+        if (key == ApiKeys.JOIN_GROUP || key == ApiKeys.HEARTBEAT) {
+            isMember = true;
+        }
+        Row row = ROWS.get(key);
         if (row == null || isHarmless(request)) {
             return;
         }
@@ -83,7 +100,7 @@ final class KafkaAudit {
         if (reply instanceof KafkaReply.Message message) {
             row.describe(request, message.message(), events);
         } else if (failure != null) {
-            add(request, "", Errors.forException(Failures.causeOf(failure)));
+            add(request, subjectOf(request), Errors.forException(Failures.causeOf(failure)));
         }
     }
 
@@ -100,7 +117,31 @@ final class KafkaAudit {
                 yield commit.generationIdOrMemberEpoch() >= 0
                         || commit.groupId().equals(committedGroup);
             }
+            case LEAVE_GROUP -> isOwnLeave((LeaveGroupRequest) request.body());
+            case INIT_PRODUCER_ID -> !isFencing(request);
             default -> false;
+        };
+    }
+
+    private boolean isOwnLeave(LeaveGroupRequest leave) {
+        return isMember
+                && leave.members().size() == 1
+                && !leave.members().get(0).memberId().isEmpty();
+    }
+
+    /** Apart from its client id, an administrator's request equals that of a starting producer. */
+    private static boolean isFencing(KafkaRequest request) {
+        return request.data(InitProducerIdRequestData.class).transactionalId() != null
+                && String.valueOf(request.context().clientId()).startsWith(ADMIN_CLIENT_PREFIX);
+    }
+
+    /** Returns the transactional id or the group that a request evicts clients from, if any. */
+    private static String subjectOf(KafkaRequest request) {
+        return switch (request.body().apiKey()) {
+            case INIT_PRODUCER_ID ->
+                    request.data(InitProducerIdRequestData.class).transactionalId();
+            case LEAVE_GROUP -> request.data(LeaveGroupRequestData.class).groupId();
+            default -> "";
         };
     }
 
@@ -190,6 +231,23 @@ final class KafkaAudit {
         for (var group : ((DeleteGroupsResponseData) reply).results()) {
             events.add(group.groupId(), group.errorCode());
         }
+    }
+
+    private static void leaveGroup(KafkaRequest request, ApiMessage reply, Events events) {
+        String group = subjectOf(request);
+        var left = (LeaveGroupResponseData) reply;
+        if (left.members().isEmpty()) {
+            events.add(group, left.errorCode());
+        }
+        for (var one : left.members()) {
+            events.add(
+                    "%.255s %.255s".formatted(group, nameOr(one.groupInstanceId(), one.memberId())),
+                    one.errorCode());
+        }
+    }
+
+    private static void initProducerId(KafkaRequest request, ApiMessage reply, Events events) {
+        events.add(subjectOf(request), ((InitProducerIdResponseData) reply).errorCode());
     }
 
     private static void offsetDelete(KafkaRequest request, ApiMessage reply, Events events) {

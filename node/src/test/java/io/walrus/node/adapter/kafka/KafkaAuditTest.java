@@ -11,7 +11,9 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,7 +26,10 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
@@ -32,6 +37,8 @@ import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -40,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What the Kafka port leaves in the audit log. */
 final class KafkaAuditTest {
     private static final String HARMLESS =
-            "(Describe|List|Sasl|ConsumerGroup|Add.*ToTxn).*|ApiVersions|Metadata|Produce|Fetch|OffsetFetch|OffsetForLeaderEpoch|FindCoordinator|JoinGroup|LeaveGroup|InitProducerId|SyncGroup|Heartbeat|CreateTopics|ElectLeaders|EndTxn|TxnOffsetCommit";
+            "(Describe|List|Sasl|ConsumerGroup|Add.*ToTxn).*|ApiVersions|Metadata|Produce|Fetch|OffsetFetch|OffsetForLeaderEpoch|FindCoordinator|JoinGroup|SyncGroup|Heartbeat|CreateTopics|ElectLeaders|EndTxn|TxnOffsetCommit";
     private static final String OF_ACCESS_ADMIN =
             "CreateAcls|DeleteAcls|AlterUserScramCredentials|AlterClientQuotas";
 
@@ -129,6 +136,55 @@ final class KafkaAuditTest {
                                             && audit.text().contains("DeleteTopics none"));
             assertThat(audit.lines()).containsOnlyOnce(expected);
             assertThat(audit.text()).doesNotContain("private", "123456");
+        }
+    }
+
+    @Test
+    void evictionsAreRecordedButNotTheStartsAndLeavesOfClients() throws Exception {
+        String servers = node.node().kafkaBootstrapServers();
+        try (var audit = new AuditLines();
+                Admin admin = Admin.create(Map.of("bootstrap.servers", servers));
+                var producer =
+                        new KafkaProducer<>(
+                                Map.of("bootstrap.servers", servers, "transactional.id", "pay"),
+                                new StringSerializer(),
+                                new StringSerializer())) {
+            admin.createTopics(List.of(new NewTopic("work", 1, (short) 1))).all().get();
+            producer.initTransactions();
+            joinAndClose(Map.of());
+            // A static member stays in its group when it closes.
+            joinAndClose(Map.of("group.instance.id", "static"));
+
+            admin.forceTerminateTransaction("pay").result().get();
+            admin.fenceProducers(List.of("idle")).all().get();
+            admin.removeMembersFromConsumerGroup(
+                            "crew", new RemoveMembersFromConsumerGroupOptions())
+                    .all()
+                    .get();
+
+            await().until(() -> audit.text().contains("crew static"));
+            assertThat(audit.lines())
+                    .filteredOn(line -> line.endsWith("= ok"))
+                    .containsExactly(
+                            "1 ANONYMOUS: Kafka InitProducerId pay = ok",
+                            "1 ANONYMOUS: Kafka InitProducerId idle = ok",
+                            "1 ANONYMOUS: Kafka LeaveGroup crew static = ok");
+        }
+    }
+
+    private static void joinAndClose(Map<String, Object> settings) {
+        var config = new HashMap<>(settings);
+        config.put("bootstrap.servers", node.node().kafkaBootstrapServers());
+        config.put("group.id", "crew");
+        config.put("enable.auto.commit", false);
+        try (var consumer =
+                new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            consumer.subscribe(List.of("work"));
+            await().atMost(Duration.ofMinutes(1))
+                    .until(
+                            () ->
+                                    consumer.poll(Duration.ofMillis(50)).isEmpty()
+                                            && !consumer.assignment().isEmpty());
         }
     }
 
