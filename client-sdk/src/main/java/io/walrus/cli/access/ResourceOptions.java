@@ -8,13 +8,13 @@ import picocli.CommandLine.Option;
 
 /** The resources that a {@code walrus acl} command names. */
 final class ResourceOptions {
-    /** The types of resources, each with the operations that Kafka's tools allow on it. */
+    /** The types of resources, each with the operations that apply to it. */
     enum Type {
         TOPIC("read write create delete alter describe describe-configs alter-configs"),
         GROUP("read delete describe describe-configs alter-configs"),
         TRANSACTIONAL_ID("write describe two-phase-commit"),
         CLUSTER(
-                "create alter describe describe-configs alter-configs cluster-action idempotent-write");
+                "create delete alter describe describe-configs alter-configs cluster-action idempotent-write");
 
         private final String operations;
 

@@ -73,6 +73,21 @@ class AccessCommandsTest {
     }
 
     @Test
+    void checkAgreesWithTheNodeAboutRightsOnTheCluster() throws IOException {
+        try (NodeFixture node = start("secret", true)) {
+            String ops = createUser(ROOT.token(), "ops");
+            root("acl add --user ops --operation create --operation delete --cluster").succeeded();
+            root("topic create orders").succeeded();
+
+            run(ops, "acl check --operation create --topic orders").succeeded();
+            assertThat(run(ops, "acl check --operation delete --topic orders").succeeded().err())
+                    .contains("not trimming");
+            run(ops, "topic delete orders --yes").succeeded();
+            assertThat(node.node().view().topics()).doesNotContainKey("orders");
+        }
+    }
+
+    @Test
     void mistakesAreExplained() throws IOException {
         try (NodeFixture node = start("secret", true)) {
             createUser(ROOT.token(), "shop");

@@ -25,9 +25,7 @@ final class LimitedPartitions {
     static boolean appliesTo(AccessGate gate, Command sent) {
         return sent.unpinned() instanceof RecordCommand.Partitions parts
                 && !(gate.mayOnTopic(Operation.ALTER, parts.topic())
-                        && (isPinned(sent)
-                                || gate.mayOnCluster(Operation.CREATE)
-                                || gate.mayOnTopic(Operation.CREATE, parts.topic())));
+                        && (isPinned(sent) || gate.mayOnTopic(Operation.CREATE, parts.topic())));
     }
 
     static CompletionStage<Reply> answer(AccessGate gate, Command sent, DataPlane plane) {

@@ -4,6 +4,7 @@ import io.walrus.internal.Policy;
 import io.walrus.metadata.Acl;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.Acl.Resource;
+import io.walrus.metadata.TopicKind;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.security.access.Identity;
@@ -117,6 +118,29 @@ final class AccessCheck {
     }
 
     private Rights.Decision decide(Rights rights) {
-        return rights.decide(operation, resource, name);
+        Rights.Decision decision = rights.decide(operation, resource, name);
+        if (resource != Resource.TOPIC || user.startsWith(Identity.TOKEN_PREFIX)) {
+            return decision;
+        }
+        if (TopicKind.of(name).isInternal()) {
+            notes.add(
+                    "an internal topic also needs rights on the whole cluster, which this answer omits");
+            return decision;
+        }
+        return decision.isAllowed() ? decision : orByCluster(rights, decision);
+    }
+
+    private Rights.Decision orByCluster(Rights rights, Rights.Decision onTopic) {
+        Rights.Decision onCluster = rights.decide(operation, Resource.CLUSTER, Acl.CLUSTER_NAME);
+        if (!onCluster.isAllowed()
+                || (operation != Operation.CREATE && operation != Operation.DELETE)) {
+            return onTopic;
+        }
+        notes.add(
+                "this answer is about the cluster, whose right overrides the topic's ACLs"
+                        + (operation == Operation.DELETE
+                                ? "; it allows deleting the topic, but not trimming it"
+                                : ""));
+        return onCluster;
     }
 }

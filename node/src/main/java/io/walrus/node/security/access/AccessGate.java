@@ -3,7 +3,6 @@ package io.walrus.node.security.access;
 import io.walrus.metadata.Acl;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.Acl.Resource;
-import io.walrus.metadata.TopicKind;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionalProducer;
@@ -121,11 +120,17 @@ public final class AccessGate {
      */
     public boolean mayOnTopic(Operation operation, String name) {
         Need need = Need.onTopic(operation, name);
-        String topic = Objects.requireNonNull(need.name());
-        return may(operation, Resource.TOPIC, topic)
-                && (!TopicKind.of(topic).isInternal()
-                        || isToken()
-                        || need.missingIn(rights()) == null);
+        if (need.missingIn(rights()) == null) {
+            return true;
+        }
+        return isToken() && may(operation, Resource.TOPIC, Objects.requireNonNull(need.name()));
+    }
+
+    public boolean mayDeleteTopic(String name) {
+        Rights rights = rights();
+        return isToken()
+                ? mayOnTopic(Operation.DELETE, name)
+                : Need.firstMissing(rights, Need.toDeleteTopic(rights, name)) == null;
     }
 
     public boolean mayOnCluster(Operation operation) {

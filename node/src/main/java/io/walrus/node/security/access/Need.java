@@ -34,6 +34,14 @@ public record Need(Operation operation, Resource resource, @Nullable String name
         return new Need(operation, Resource.GROUP, name);
     }
 
+    /** As in Kafka, the right on the cluster allows deleting any topic, but not trimming one. */
+    static List<Need> toDeleteTopic(Rights rights, String name) {
+        Need onCluster = onCluster(Operation.DELETE);
+        return onCluster.missingIn(rights) == null && !TopicKind.of(name).isInternal()
+                ? List.of(onCluster)
+                : List.of(onTopic(Operation.DELETE, name), onTopic(Operation.DESCRIBE, name));
+    }
+
     static Need onCluster(Operation operation) {
         return new Need(operation, Resource.CLUSTER, Acl.CLUSTER_NAME);
     }
@@ -58,8 +66,8 @@ public record Need(Operation operation, Resource resource, @Nullable String name
                 name == null
                         ? rights.mayAll(operation, resource)
                         : rights.decide(operation, resource, name).isAllowed();
-        if (!isAllowed) {
-            return isCreation() && onCluster(operation).missingIn(rights) == null ? null : this;
+        if (!isAllowed && !(isCreation() && onCluster(operation).missingIn(rights) == null)) {
+            return this;
         }
         return resource == Resource.TOPIC && name != null && TopicKind.of(name).isInternal()
                 ? missingForInternalTopic(rights)

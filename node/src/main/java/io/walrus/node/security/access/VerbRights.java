@@ -100,7 +100,8 @@ final class VerbRights {
                                     ? ALTER
                                     : CREATE,
                             command);
-            case DELETE, TRIM -> topic(DELETE, command);
+            case DELETE -> Need.toDeleteTopic(rights, topicOf(command));
+            case TRIM -> topic(DELETE, command);
             case KEEP, CONFIG, READS, REPLICAS -> topic(ALTER_CONFIGS, command);
             case EXCESS -> topic(DESCRIBE_CONFIGS, command);
             case PLACE, PLACEIN, LOCATE, SHARED, CURSORS, GROUPS, COMMITS, KREADERS ->

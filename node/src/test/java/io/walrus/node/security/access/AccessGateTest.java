@@ -65,6 +65,32 @@ final class AccessGateTest {
     }
 
     @Test
+    void rightsOnTheClusterCoverOnlyCreatingAndDeletingOrdinaryTopics() {
+        use(acls("CREATE:CLUSTER:kafka-cluster DELETE:CLUSTER:kafka-cluster"));
+
+        assertThat(List.of("REGISTER t", "DELETE t"))
+                .allMatch(request -> answer(request).isEmpty());
+        assertThat(
+                        List.of(
+                                "TRIM t 1",
+                                "REGISTER __group.7.g",
+                                "DELETE __group.7.g",
+                                "DELETE __group.0.kafka-offsets@1"))
+                .allMatch(request -> answer(request).startsWith("FORBIDDEN"));
+    }
+
+    @Test
+    void topicThatMayNotBeDescribedCannotBeDeleted() {
+        use(
+                List.of(
+                        Acl.allow("alice", ALL, TOPIC, "*"),
+                        Acl.allow("alice", Operation.DESCRIBE, TOPIC, "t").denied()));
+
+        assertThat(answer("DELETE t")).contains("'describe' on topic 't'");
+        assertThat(gate.mayDeleteTopic("t")).isFalse();
+    }
+
+    @Test
     void rememberedDecisionsAreNotConfused() {
         use(acls("READ:TOPIC:1* WRITE:GROUP:2*"));
         for (int i = 0; i < 2_000; i++) {

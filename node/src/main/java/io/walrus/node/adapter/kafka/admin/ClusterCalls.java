@@ -140,9 +140,9 @@ final class ClusterCalls {
         return find(view, name, rights().isToken() ? Operation.DESCRIBE : operation, operation);
     }
 
-    /** As in Kafka, the right to delete on the cluster covers every topic. */
+    /** A client that may only describe the topic learns whether it exists, as in Kafka. */
     TopicMetadata toDelete(ClusterMetadata view, String name) {
-        return rights().mayOnCluster(Operation.DELETE)
+        return rights().gate().mayDeleteTopic(name)
                 ? existing(view, name)
                 : find(view, name, Operation.DESCRIBE, Operation.DELETE);
     }

@@ -104,7 +104,7 @@ public final class KafkaRights {
     }
 
     public boolean mayCreate(String topic) {
-        return mayOnCluster(Operation.CREATE) || mayOnTopic(Operation.CREATE, topic);
+        return mayOnTopic(Operation.CREATE, topic);
     }
 
     /** Applies to the names and the regular expression of a ConsumerGroupHeartbeat. */
