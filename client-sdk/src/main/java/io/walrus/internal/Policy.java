@@ -21,8 +21,19 @@ public record Policy(
      *
      * @param verifiers by the name of their SCRAM mechanism. A listing leaves the values empty
      *     unless it was asked for them
+     * @param exists whether a change requires the user to exist, or to be new
+     * @param salt replaces the password's random salt, so that a resent change equals the first
      */
-    public record User(String name, Optional<String> password, Map<String, String> verifiers) {
+    public record User(
+            String name,
+            Optional<String> password,
+            Map<String, String> verifiers,
+            Optional<Boolean> exists,
+            Optional<String> salt) {
+        public User(String name, Optional<String> password, Map<String, String> verifiers) {
+            this(name, password, verifiers, Optional.empty(), Optional.empty());
+        }
+
         /** Omits the secrets. */
         @Override
         public String toString() {

@@ -1,11 +1,13 @@
 package io.walrus.metadata;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Changes the {@link AccessPolicy} atomically. It is refused if the policy would exceed its limits.
+ * Changes the {@link AccessPolicy} atomically. It is refused if a credential conflicts, or if the
+ * policy would exceed its limits.
  *
  * @param removed the ACLs to remove before the others are added; missing ones are ignored
  * @param enforced the new value of {@link AccessPolicy#isEnforced}, or empty to keep it
@@ -17,12 +19,36 @@ public record ChangeAccess(
         List<Quota> quotas,
         Optional<Boolean> enforced)
         implements MetadataCommand {
-    /** Sets or removes a SCRAM verifier. A user exists while it has at least one. */
-    public record Credential(String user, String mechanism, Optional<String> verifier) {
+    /**
+     * Sets or removes a SCRAM verifier. A user exists while it has at least one.
+     *
+     * @param userExists whether the user must exist before the change, or empty if either is
+     *     accepted
+     */
+    public record Credential(
+            String user,
+            String mechanism,
+            Optional<String> verifier,
+            Optional<Boolean> userExists) {
         public Credential {
             Objects.requireNonNull(user, "user");
             Objects.requireNonNull(mechanism, "mechanism");
             Objects.requireNonNull(verifier, "verifier");
+            Objects.requireNonNull(userExists, "userExists");
+        }
+
+        public Credential(String user, String mechanism, Optional<String> verifier) {
+            this(user, mechanism, verifier, Optional.empty());
+        }
+
+        /**
+         * Returns whether the user's existence is unexpected. A repeated change does not conflict.
+         */
+        public boolean conflictsWith(AccessPolicy policy) {
+            Map<String, String> stored = policy.users().getOrDefault(user, Map.of());
+            boolean exists = !stored.isEmpty();
+            return userExists.orElse(exists) != exists
+                    && !verifier.equals(Optional.ofNullable(stored.get(mechanism)));
         }
 
         /** Omits the verifier. */
@@ -76,6 +102,17 @@ public record ChangeAccess(
     }
 
     ClusterMetadata.Transition applyTo(ClusterMetadata state) {
+        for (Credential one : credentials) {
+            if (one.conflictsWith(state.access())) {
+                boolean mustExist = one.userExists().orElseThrow();
+                return Commands.refused(
+                        state,
+                        RefusalCode.WRONG_STATE,
+                        "%s user '%s'".formatted(mustExist ? "the" : "no", one.user()),
+                        "that another request has %s it; check 'walrus user list'"
+                                .formatted(mustExist ? "deleted" : "created"));
+            }
+        }
         AccessPolicy next = state.access().with(this);
         if (next.acls().size() > AccessPolicy.ACLS_MAX
                 || Math.max(next.users().size(), next.quotas().size()) > AccessPolicy.USERS_MAX) {

@@ -24,7 +24,7 @@ public enum RefusalCode {
     UNKNOWN_SEGMENT(false),
     /** The segment's epoch is not the one that the command expects. */
     STALE_EPOCH(false),
-    /** The segment is not in the state that the command requires. */
+    /** The segment or user is not in the state that the command requires. */
     WRONG_STATE(false),
     /** The segment was sealed with a different entry count. */
     WRONG_COUNT(false),

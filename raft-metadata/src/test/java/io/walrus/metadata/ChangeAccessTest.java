@@ -20,9 +20,9 @@ final class ChangeAccessTest {
     private static final Acl READS =
             Acl.allow("alice", Acl.Operation.READ, Acl.Resource.TOPIC, "shop*");
     private static final Credential SHORT =
-            new Credential("alice", "SCRAM-SHA-256", Optional.of("secret-1"));
+            new Credential("alice", "SCRAM-SHA-256", Optional.of("secret-1"), Optional.of(false));
     private static final Credential LONG =
-            new Credential("alice", "SCRAM-SHA-512", Optional.of("secret-2"));
+            new Credential("alice", "SCRAM-SHA-512", Optional.of("secret-2"), Optional.of(false));
     private static final Quota QUOTA =
             new Quota("", AccessPolicy.PRODUCE_RATE, Optional.of(1.25e7));
     private static final ChangeAccess SET_UP =
@@ -86,6 +86,28 @@ final class ChangeAccessTest {
         assertThat(applied(START, SET_UP).apply(SET_UP).outcome())
                 .isInstanceOfSatisfying(
                         Outcome.Applied.class, again -> assertThat(again.changed()).isFalse());
+    }
+
+    @Test
+    void userIsNeitherCreatedTwiceNorRevivedByANewPassword() {
+        ClusterMetadata created = applied(START, SET_UP);
+
+        assertThat(created.apply(otherPassword(false)).outcome())
+                .isInstanceOf(Outcome.Refused.class);
+        assertThat(created.apply(otherPassword(true)).outcome())
+                .isInstanceOf(Outcome.Applied.class);
+        assertThat(applied(created, UNDO).apply(otherPassword(true)).outcome())
+                .isInstanceOf(Outcome.Refused.class);
+    }
+
+    private static ChangeAccess otherPassword(boolean userExists) {
+        return ChangeAccess.ofCredentials(
+                List.of(
+                        new Credential(
+                                "alice",
+                                SHORT.mechanism(),
+                                Optional.of("other"),
+                                Optional.of(userExists))));
     }
 
     @Test

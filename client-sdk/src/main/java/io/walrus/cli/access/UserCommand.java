@@ -1,7 +1,6 @@
 package io.walrus.cli.access;
 
 import io.walrus.cli.command.Subcommand;
-import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.TextTable;
 import io.walrus.internal.Policy;
 import io.walrus.text.TextFile;
@@ -9,6 +8,7 @@ import java.io.Console;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -54,22 +54,14 @@ public final class UserCommand extends Subcommand.Parent {
 
         final void setPassword(boolean isNew, String done) {
             String password = password();
-            Plan plan =
-                    planToSet(
-                            Policy.ofUsers(
-                                    List.of(
-                                            new Policy.User(
-                                                    userName(name),
-                                                    Optional.of(password),
-                                                    Map.of()))));
-            if (isNew && plan.existing() > 0) {
-                throw refused(
-                        "the user '%s' already exists; use 'walrus user password' to change its password"
-                                .formatted(name));
-            }
-            if (!isNew && plan.existing() == 0) {
-                throw unknown(name);
-            }
+            var user =
+                    new Policy.User(
+                            userName(name),
+                            Optional.of(password),
+                            Map.of(),
+                            Optional.of(!isNew),
+                            Optional.of(Base64.getEncoder().encodeToString(randomBytes())));
+            Plan plan = planToSet(Policy.ofUsers(List.of(user)));
             apply(plan, done, generates ? Optional.of(password) : Optional.empty());
         }
 
@@ -79,15 +71,19 @@ public final class UserCommand extends Subcommand.Parent {
                     "expected only the user's name; type the password at the prompt, or use --password-file FILE or --generate");
             if (generates) {
                 require(file == null, "--generate cannot be combined with --password-file");
-                var random = new byte[GENERATED_BYTES];
-                new SecureRandom().nextBytes(random);
-                return HexFormat.of().formatHex(random);
+                return HexFormat.of().formatHex(randomBytes());
             }
             try {
                 return file == null ? prompt() : TextFile.readSecret("--password-file", file);
             } catch (IllegalArgumentException unreadable) {
                 throw usageError(String.valueOf(unreadable.getMessage()));
             }
+        }
+
+        private static byte[] randomBytes() {
+            var random = new byte[GENERATED_BYTES];
+            new SecureRandom().nextBytes(random);
+            return random;
         }
 
         private String prompt() {
@@ -143,7 +139,9 @@ public final class UserCommand extends Subcommand.Parent {
             var user = new Policy.User(userName(name), Optional.empty(), Map.of());
             Plan plan = planToRemove(List.of(Policy.ofUsers(List.of(user))));
             if (plan.existing() == 0) {
-                throw unknown(name);
+                throw refused(
+                        "there is no user '%s'; 'walrus user list' shows the users"
+                                .formatted(name));
             }
             apply(plan, "Deleted the user '%s'.".formatted(name));
         }
@@ -175,10 +173,5 @@ public final class UserCommand extends Subcommand.Parent {
                     table,
                     "There are no users. Create one with 'walrus user create'.");
         }
-    }
-
-    private static CliFailure unknown(String name) {
-        return PolicyChangeCommand.refused(
-                "there is no user '%s'; 'walrus user list' shows the users".formatted(name));
     }
 }

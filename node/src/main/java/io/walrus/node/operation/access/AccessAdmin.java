@@ -112,6 +112,7 @@ public final class AccessAdmin {
                     "users, ACLs and quotas require feature level %d, but the cluster is at level %d; upgrade all nodes, and then run 'walrus cluster upgrade'"
                             .formatted(change.featureLevel(), view.featureLevel()));
         }
+        change.credentials().forEach(one -> ChangeRules.checkExistence(one, view.access()));
         boolean isFirst =
                 view.access().users().isEmpty()
                         && view.access().acls().isEmpty()

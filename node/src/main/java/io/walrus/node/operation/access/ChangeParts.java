@@ -6,8 +6,10 @@ import io.walrus.metadata.Acl.Permission;
 import io.walrus.metadata.ChangeAccess;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Divides a change into proposals, and into the actions of the audit log. */
@@ -42,10 +44,10 @@ final class ChangeParts {
         List<Acl> dropped = change.removed().stream().filter(acl -> !kept.contains(acl)).toList();
         addAcls(removed, dropped, Permission.ALLOW);
         addAcls(added, change.added(), Permission.DENY);
-        change.credentials().forEach(one -> add(credentials, one, one.user().length()));
+        addCredentials(change.credentials());
         addAcls(removed, dropped, Permission.DENY);
         addAcls(added, change.added(), Permission.ALLOW);
-        change.quotas().forEach(one -> add(quotas, one, one.user().length()));
+        change.quotas().forEach(one -> add(quotas, List.of(one), one.user().length()));
         endPart();
         change.enforced().ifPresent(this::enforce);
         return parts;
@@ -61,19 +63,30 @@ final class ChangeParts {
             if (acl.permission() == permission) {
                 add(
                         target,
-                        acl,
+                        List.of(acl),
                         acl.principal().length() + acl.host().length() + acl.name().length());
             }
         }
     }
 
-    private <T> void add(List<T> target, T item, int chars) {
-        int itemBytes = ITEM_BYTES + ESCAPED_CHAR_BYTES * chars;
-        if (bytes + itemBytes > PART_BYTES_MAX) {
+    /** A new user's verifiers stay together, because it would exist after the first one. */
+    private void addCredentials(List<ChangeAccess.Credential> all) {
+        all.stream()
+                .collect(
+                        Collectors.groupingBy(
+                                ChangeAccess.Credential::user,
+                                LinkedHashMap::new,
+                                Collectors.toList()))
+                .forEach((user, own) -> add(credentials, own, user.length()));
+    }
+
+    private <T> void add(List<T> target, List<T> items, int charsEach) {
+        int addedBytes = items.size() * (ITEM_BYTES + ESCAPED_CHAR_BYTES * charsEach);
+        if (bytes + addedBytes > PART_BYTES_MAX) {
             endPart();
         }
-        target.add(item);
-        bytes += itemBytes;
+        target.addAll(items);
+        bytes += addedBytes;
     }
 
     private void endPart() {

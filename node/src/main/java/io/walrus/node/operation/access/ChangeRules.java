@@ -18,6 +18,7 @@ import io.walrus.node.security.access.ScramVerifier.Mechanism;
 import io.walrus.node.security.access.Tokens;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
+import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 
@@ -142,6 +143,30 @@ public final class ChangeRules {
         require(
                 !NewToken.looksLikeOne(password),
                 "a token cannot be a user's password; choose another password");
+    }
+
+    static byte[] saltOf(String base64) {
+        String expected = "a salt must be " + ScramVerifier.SALT_BYTES + " bytes in Base64";
+        try {
+            byte[] salt = Base64.getDecoder().decode(base64);
+            require(salt.length == ScramVerifier.SALT_BYTES, expected);
+            return salt;
+        } catch (IllegalArgumentException notBase64) {
+            throw invalid(expected);
+        }
+    }
+
+    /** The metadata decides between concurrent changes, but a dry run never reaches it. */
+    static void checkExistence(ChangeAccess.Credential credential, AccessPolicy current) {
+        if (credential.conflictsWith(current)) {
+            String user = credential.user();
+            throw invalid(
+                    current.users().containsKey(user)
+                            ? "the user '%s' already exists; use 'walrus user password' to change its password"
+                                    .formatted(user)
+                            : "there is no user '%s'; 'walrus user list' shows the users"
+                                    .formatted(user));
+        }
     }
 
     private static List<Acl> normalized(List<Acl> acls) {

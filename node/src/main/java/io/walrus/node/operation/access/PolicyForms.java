@@ -21,28 +21,25 @@ final class PolicyForms {
     private PolicyForms() {}
 
     /**
-     * @param derive returns the verifier of a password
+     * @param derive returns the verifier of a user's password
      */
     static ChangeAccess changeOf(
-            Policy.Change change, BiFunction<Mechanism, String, String> derive) {
+            Policy.Change change, BiFunction<Mechanism, Policy.User, String> derive) {
         var credentials = new ArrayList<ChangeAccess.Credential>();
         for (Policy.User user : change.remove().users()) {
-            credentials.addAll(credentialsOf(user.name(), Map.of()));
+            credentials.addAll(credentialsOf(user, Map.of()));
         }
         for (Policy.User user : change.set().users()) {
             ChangeRules.require(
                     user.password().isPresent() == user.verifiers().isEmpty(),
                     "each user needs either a password or verifiers");
             var verifiers = new TreeMap<>(user.verifiers());
-            for (Mechanism mechanism : Mechanism.values()) {
-                user.password()
-                        .ifPresent(
-                                text ->
-                                        verifiers.put(
-                                                mechanism.saslName(),
-                                                derive.apply(mechanism, text)));
+            if (user.password().isPresent()) {
+                for (Mechanism mechanism : Mechanism.values()) {
+                    verifiers.put(mechanism.saslName(), derive.apply(mechanism, user));
+                }
             }
-            credentials.addAll(credentialsOf(user.name(), verifiers));
+            credentials.addAll(credentialsOf(user, verifiers));
         }
         var quotas = new ArrayList<ChangeAccess.Quota>();
         for (Policy.Quota quota : change.remove().quotas()) {
@@ -67,7 +64,7 @@ final class PolicyForms {
 
     /** Also removes the verifiers of other mechanisms, which would keep an old password valid. */
     private static List<ChangeAccess.Credential> credentialsOf(
-            String user, Map<String, String> verifiers) {
+            Policy.User user, Map<String, String> verifiers) {
         return Stream.concat(
                         Stream.of(Mechanism.values()).map(Mechanism::saslName),
                         verifiers.keySet().stream())
@@ -75,7 +72,10 @@ final class PolicyForms {
                 .map(
                         name ->
                                 new ChangeAccess.Credential(
-                                        user, name, Optional.ofNullable(verifiers.get(name))))
+                                        user.name(),
+                                        name,
+                                        Optional.ofNullable(verifiers.get(name)),
+                                        user.exists()))
                 .toList();
     }
 

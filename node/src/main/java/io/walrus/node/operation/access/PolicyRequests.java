@@ -124,7 +124,7 @@ public final class PolicyRequests {
     public CompletionStage<Policy.Effects> change(Policy.Change request) {
         ChangeAccess outline;
         try {
-            outline = PolicyForms.changeOf(request, (mechanism, password) -> "");
+            outline = PolicyForms.changeOf(request, (mechanism, user) -> "");
         } catch (RefusedException malformed) {
             admin.audit(gate, "change users, ACLs or quotas", malformed);
             throw malformed;
@@ -141,8 +141,15 @@ public final class PolicyRequests {
                 "a request can set at most %d passwords, got %d"
                         .formatted(PASSWORDS_MAX, passwords.size()));
         passwords.forEach(ChangeRules::checkPassword);
-        return PolicyForms.changeOf(
-                request, (mechanism, password) -> ScramVerifier.of(mechanism, password).text());
+        return PolicyForms.changeOf(request, PolicyRequests::verifierOf);
+    }
+
+    private static String verifierOf(ScramVerifier.Mechanism mechanism, Policy.User user) {
+        String password = user.password().orElseThrow();
+        return user.salt()
+                .map(salt -> ScramVerifier.of(mechanism, password, ChangeRules.saltOf(salt)))
+                .orElseGet(() -> ScramVerifier.of(mechanism, password))
+                .text();
     }
 
     private CompletionStage<Policy.Effects> apply(ChangeAccess change, boolean isDryRun) {

@@ -52,7 +52,7 @@ public final class ScramVerifier {
     private static final int ITERATIONS_MIN = 4096;
 
     private static final int ITERATIONS_MAX = 16384;
-    private static final int SALT_BYTES = 16;
+    public static final int SALT_BYTES = 16;
     private static final int SALT_BYTES_MAX = Mechanism.SHA_512.keyBytes;
     private static final int KAFKA_SALT_BITS = 130;
     private static final Pattern TEXT = Pattern.compile("(\\d{1,5}):([^$]+)\\$([^:]+):(.+)");
@@ -76,7 +76,12 @@ public final class ScramVerifier {
     public static ScramVerifier of(Mechanism mechanism, String password) {
         var salt = new byte[SALT_BYTES];
         new SecureRandom().nextBytes(salt);
-        return derive(mechanism, password, salt, ITERATIONS_MIN);
+        return of(mechanism, password, salt);
+    }
+
+    /** Derives a verifier with a salt that the caller has chosen at random. */
+    public static ScramVerifier of(Mechanism mechanism, String password, byte[] salt) {
+        return derive(mechanism, password, salt.clone(), ITERATIONS_MIN);
     }
 
     /** Returns nothing unless the text is a verifier of the mechanism, within Kafka's limits. */

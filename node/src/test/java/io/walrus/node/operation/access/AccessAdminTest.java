@@ -110,6 +110,36 @@ class AccessAdminTest {
     }
 
     @Test
+    void onlyOneOfTwoCreationsSucceedsAndItMayBeResent(@TempDir Path dir) {
+        try (NodeFixture node = NodeFixture.start(dir);
+                RawClient client = node.connect()) {
+            var admin = new AccessAdmin(Policies.metadataOf(node.node()));
+            AccessGate gate = AccessGate.trusted();
+            String verifier = ScramVerifier.of(Mechanism.SHA_256, "slower").text();
+            ChangeAccess slower =
+                    ChangeAccess.ofCredentials(
+                            List.of(
+                                    new ChangeAccess.Credential(
+                                            "ada",
+                                            "SCRAM-SHA-256",
+                                            Optional.of(verifier),
+                                            Optional.of(false))));
+            ChangeAccess checked =
+                    admin.prepare(gate, slower, () -> slower).toCompletableFuture().join();
+            String faster =
+                    "POLSET {'set':{'users':[{'name':'ada','password':'faster','exists':false,'salt':'MDEyMzQ1Njc4OWFiY2RlZg=='}]}}"
+                            .replace('\'', '"');
+
+            assertThat(client.ask(faster)).contains("\"existing\":0");
+            assertThatThrownBy(() -> admin.store(gate, checked).toCompletableFuture().join())
+                    .hasMessageContaining("another request has created it");
+            assertThat(client.ask(faster)).contains("\"existing\":1");
+            assertThat(client.ask(faster.replace("faster", "other"))).contains("already exists");
+            assertThat(client.ask(faster.replace("MDEy", ""))).contains("a salt must be");
+        }
+    }
+
+    @Test
     void nodeThatWasBehindRefusesAFormerAdministrator(@TempDir Path dir) {
         try (NodeFixture node = NodeFixture.start(dir)) {
             Policies.add(
