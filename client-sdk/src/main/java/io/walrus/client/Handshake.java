@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetSocket;
 import io.walrus.internal.PasswordToken;
@@ -43,7 +44,15 @@ final class Handshake implements FrameHandler {
     private final Deque<Command> unanswered = new ArrayDeque<>();
     private final Promise<Void> verified = Promise.promise();
 
-    private Handshake(@Nullable ServerCheck check) {
+    private final NetSocket socket;
+    private final boolean mayStayAnonymous;
+
+    /** The refusal of the token, while HELLO finds out whether the node has any logins. */
+    private @Nullable LoginFailure refusedToken;
+
+    private Handshake(NetSocket socket, boolean mayStayAnonymous, @Nullable ServerCheck check) {
+        this.socket = socket;
+        this.mayStayAnonymous = mayStayAnonymous;
         this.check = check;
     }
 
@@ -55,24 +64,27 @@ final class Handshake implements FrameHandler {
                 || WebTokens.looksLikeOne(options.getToken());
     }
 
-    /** Succeeds if the server accepts the token and passes the check; else closes the socket. */
+    /**
+     * Succeeds if the server accepts the token and passes the check; else closes the socket.
+     * Without a check, a node that has no logins need not accept the token.
+     */
     static Future<Void> run(
             Vertx vertx,
             NetSocket socket,
             WalrusClientOptions options,
             String token,
             @Nullable ServerCheck check) {
-        var handshake = new Handshake(check);
+        var handshake = new Handshake(socket, !options.hasLogin(), check);
         if (!token.isEmpty()) {
             handshake.unanswered.add(new Command.Auth(token));
         }
         if (check != null) {
             handshake.unanswered.add(new Command.Hello());
         }
-        return handshake.start(vertx, socket, options.getRequestTimeoutMillis());
+        return handshake.start(vertx, options.getRequestTimeoutMillis());
     }
 
-    private Future<Void> start(Vertx vertx, NetSocket socket, long timeoutMillis) {
+    private Future<Void> start(Vertx vertx, long timeoutMillis) {
         FrameParser frames = FrameParser.ofReplies();
         socket.handler(read -> frames.parse(read, this));
         socket.exceptionHandler(verified::tryFail);
@@ -81,12 +93,16 @@ final class Handshake implements FrameHandler {
                 vertx.setTimer(
                         timeoutMillis,
                         late -> verified.tryFail("no reply within " + timeoutMillis + " ms"));
-        Buffer requests = Buffer.buffer();
-        unanswered.forEach(request -> CommandWriter.append(requests, request));
-        socket.write(requests);
+        writeUnanswered();
         return verified.future()
                 .andThen(done -> vertx.cancelTimer(timer))
                 .onFailure(refused -> socket.close());
+    }
+
+    private void writeUnanswered() {
+        Buffer requests = Buffer.buffer();
+        unanswered.forEach(request -> CommandWriter.append(requests, request));
+        socket.write(requests);
     }
 
     @Override
@@ -97,10 +113,10 @@ final class Handshake implements FrameHandler {
         }
         try {
             Reply reply = ReplyParser.parse(request.verb(), bytes, start, end);
-            if (reply instanceof Reply.Err err) {
-                String why = "the server refused " + request.verb() + ": " + err.message();
-                boolean isFinal = check == null && err.code() == ErrorCode.UNAUTHORIZED;
-                verified.tryFail(new LoginFailure(why, isFinal ? err : null));
+            if (refusedToken != null && hasLogins(SessionCompression.helloIn(reply))) {
+                verified.tryFail(refusedToken);
+            } else if (reply instanceof Reply.Err err) {
+                onError(request, err);
             } else if (check == null) {
                 verified.tryComplete();
             } else if (unanswered.isEmpty()) {
@@ -110,6 +126,26 @@ final class Handshake implements FrameHandler {
         } catch (RuntimeException unreadable) {
             verified.tryFail("cannot verify the server: " + unreadable.getMessage());
         }
+    }
+
+    private void onError(Command request, Reply.Err err) {
+        String why = "the server refused " + request.verb() + ": " + err.message();
+        boolean isFinal = check == null && err.code() == ErrorCode.UNAUTHORIZED;
+        var failure = new LoginFailure(why, isFinal ? err : null);
+        if (isFinal && mayStayAnonymous) {
+            refusedToken = failure;
+            unanswered.add(new Command.Hello());
+            writeUnanswered();
+        } else {
+            verified.tryFail(failure);
+        }
+    }
+
+    /** Nodes before 0.4.0 list no methods, and have logins only if they require one. */
+    private static boolean hasLogins(JsonObject hello) {
+        return hello.getValue("logins") instanceof JsonArray methods
+                ? !methods.equals(JsonArray.of("anonymous"))
+                : hello.getBoolean("auth", true);
     }
 
     @Override

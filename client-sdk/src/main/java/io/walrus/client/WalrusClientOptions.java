@@ -44,6 +44,7 @@ public final class WalrusClientOptions {
     private long pendingBytesMax = 64L << 20;
     private int frameBytesMax = FrameParser.FRAME_BYTES_MAX;
     private String token = "";
+    private boolean hasLogin;
     private @Nullable SuppliedTokens suppliedTokens;
     private boolean storedOnce = true;
     private boolean straightToLeaders = true;
@@ -83,6 +84,7 @@ public final class WalrusClientOptions {
         pendingBytesMax = other.pendingBytesMax;
         frameBytesMax = other.frameBytesMax;
         token = other.token;
+        hasLogin = other.hasLogin;
         suppliedTokens = other.suppliedTokens;
         storedOnce = other.storedOnce;
         straightToLeaders = other.straightToLeaders;
@@ -297,6 +299,7 @@ public final class WalrusClientOptions {
      */
     public WalrusClientOptions setToken(String token) {
         this.token = token;
+        this.hasLogin = false;
         this.suppliedTokens = null;
         return this;
     }
@@ -312,7 +315,14 @@ public final class WalrusClientOptions {
             throw new IllegalArgumentException(
                     "a login needs a user name without a colon, and a password that is not empty");
         }
-        return setToken(new PasswordToken(user, password).text());
+        setToken(new PasswordToken(user, password).text());
+        hasLogin = true;
+        return this;
+    }
+
+    /** Returns whether the token comes from {@link #setLogin}, so that no node may ignore it. */
+    boolean hasLogin() {
+        return hasLogin;
     }
 
     /** Returns the token supplier, or null if there is none, which is the default. */
@@ -338,6 +348,7 @@ public final class WalrusClientOptions {
                         Objects.requireNonNull(tokenSupplier, "tokenSupplier"),
                         System::currentTimeMillis);
         this.token = "";
+        this.hasLogin = false;
         return this;
     }
 

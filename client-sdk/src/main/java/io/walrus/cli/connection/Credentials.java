@@ -99,7 +99,7 @@ public final class Credentials {
     /** A pipe can be read only once. */
     private static boolean isRenewable(ConnectionSettings settings, String token) {
         return settings.has(TOKEN_FILE)
-                && WebTokens.looksLikeOne(token)
+                && WebTokens.expiryMillis(token).isPresent()
                 && Files.isRegularFile(Path.of(settings.text(TOKEN_FILE)));
     }
 

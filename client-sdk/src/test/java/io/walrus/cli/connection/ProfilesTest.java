@@ -78,7 +78,7 @@ class ProfilesTest extends CliAtServer {
 
     @Test
     void fileWithAnOidcTokenIsReadAgain() throws IOException {
-        String unsigned = "eyJhbGciOiJFUzI1NiJ9.e30.";
+        String unsigned = "eyJhbGciOiJFUzI1NiJ9.eyJleHAiOjF9.";
         Path file = Files.writeString(home.resolve("token"), unsigned + "old");
         succeed("profile create sso --token-file=~/token --addr " + other.address());
         var supplier = new Profiles(environment).read("sso").clientOptions().getTokenSupplier();

@@ -1,7 +1,6 @@
 package io.walrus.node.adapter.kafka;
 
 import io.walrus.node.security.access.AccessGate;
-import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.security.access.Identity;
 import io.walrus.node.security.access.Login;
 import io.walrus.node.security.access.LoginMethod;
@@ -228,10 +227,7 @@ final class Authentication {
     }
 
     private CompletionStage<Answer> evaluate(ByteBuffer message) {
-        AccessRules rules = gate.control().rules();
-        if (!rules.isEnforced()
-                && rules.policy().users().isEmpty()
-                && login.accepts(LoginMethod.ANONYMOUS)) {
+        if (login.isOnlyAnonymous()) {
             return refuse(
                     "this node does not use tokens; set security.protocol to PLAINTEXT or SSL");
         }

@@ -111,8 +111,14 @@ public final class Login {
 
     /** Returns the names of the methods that are offered. */
     public List<String> methods() {
-        return Stream.of(LoginMethod.values()).filter(this::accepts).map(Login::nameOf).toList();
-    }
+        return isOnlyAnonymous() ? List.of(nameOf(LoginMethod.ANONYMOUS)) : Stream.of(LoginMethod.values()).filter(this::accepts).map(Login::nameOf).toList();
+}
+
+/** Returns whether the node needs no login, and knows of nobody who could log in. */
+public boolean isOnlyAnonymous() {
+AccessRules rules = control.rules();
+return !rules.isEnforced() && rules.policy().users().isEmpty() && accepts(LoginMethod.ANONYMOUS);
+}
 
     /** Returns whether the tokens file is the only source of passwords and tokens. */
     public boolean usesOnlyTheFile() {
