@@ -82,6 +82,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     private String token = "";
 
     private Runnable stopRenewal = () -> {};
+    private Future<Reply> latestRenewal = Future.succeededFuture();
     private boolean connecting;
     private boolean ending;
     private boolean timerIsSet;
@@ -386,7 +387,10 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     /** Does what can be done now: write, connect, watch the clock, end. */
     private void pump() {
         if (session != null) {
-            session.write(waiting);
+            // A backlog that never drains could make every new token expire before it arrives.
+            if (!probe.isThrottled() || latestRenewal.isComplete()) {
+                session.write(waiting);
+            }
         } else if (!waiting.isEmpty() && !connecting) {
             connectSoon();
         }
@@ -491,12 +495,17 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
                             supplied,
                             options.getRequestTimeoutMillis(),
                             token,
-                            next -> authenticate(fresh, next));
+                            next -> renew(fresh, next));
             stopRenewal = renewal::stop;
         } else if (!token.isEmpty() && !Handshake.isNeeded(options)) {
             authenticate(fresh, token);
         }
         pump();
+    }
+
+    private Future<Reply> renew(TcpSession open, String text) {
+        latestRenewal = authenticate(open, text).onComplete(answered -> askForATurn());
+        return latestRenewal;
     }
 
     private Future<Reply> authenticate(TcpSession open, String text) {

@@ -151,6 +151,11 @@ final class OidcProvider implements IdentityProvider {
     }
 
     @Override
+    public long nowMillis() {
+        return clock.currentTimeMillis();
+    }
+
+    @Override
     public CompletionStage<Boolean> refetch() {
         return keys.refetch();
     }

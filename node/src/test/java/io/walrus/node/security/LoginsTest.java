@@ -331,7 +331,7 @@ final class LoginsTest {
                 .anyMatch(metric -> (double) metric.metricValue() > 0);
     }
 
-    private static SaslAuthenticateResponseData logIn(RawKafkaClient client, String token)
+    static SaslAuthenticateResponseData logIn(RawKafkaClient client, String token)
             throws IOException {
         client.call(
                 new SaslHandshakeRequestData().setMechanism("OAUTHBEARER"),

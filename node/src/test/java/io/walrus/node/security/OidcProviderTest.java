@@ -100,7 +100,31 @@ final class OidcProviderTest {
         assertThat(outcomeOf(logIn(token)).refusal()).contains(reason);
     }
 
-    @Test
+    @Test void delayedLoginOutlastsItsTokenByAtMostFiveMinutes() {
+Login login = delayedLogin();
+
+clock.advance(HOUR + 299_999);
+login.setDelayed(false);
+login.setDelayed(true);
+assertThat(login.hasExpired()).isFalse();
+clock.advance(1);
+assertThat(login.hasExpired()).isTrue();
+}
+
+@Test void gracePeriodEndsSoonAfterTheDelayAndDoesNotReturn() {
+Login login = delayedLogin();
+clock.advance(HOUR);
+login.setDelayed(false);
+
+clock.advance(9_999);
+login.setDelayed(false);
+assertThat(login.hasExpired()).isFalse();
+clock.advance(1);
+login.setDelayed(true);
+assertThat(login.hasExpired()).isTrue();
+}
+
+@Test
     void onlyTheProvidersPrivateKeyCanSign() throws JOSEException {
         var payload = new Payload(claims().encode());
         var symmetric = new JWSObject(new JWSHeader(JWSAlgorithm.HS256), payload);
@@ -283,7 +307,14 @@ final class OidcProviderTest {
         }
     }
 
-    private JsonObject claims() {
+    private Login delayedLogin() {
+Login login = newGate().login();
+login.introduce(valid);
+login.setDelayed(true);
+return login;
+}
+
+private JsonObject claims() {
         return server.claims("alice", HOUR);
     }
 

@@ -6,10 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.nimbusds.jose.jwk.ECKey;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import io.walrus.client.ClientMetrics;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.metadata.AccessPolicy;
@@ -18,12 +16,21 @@ import io.walrus.metadata.ChangeAccess;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.Policies;
 import io.walrus.node.RawClient;
+import io.walrus.node.adapter.kafka.RawKafkaClient;
 import java.io.EOFException;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -49,6 +56,7 @@ final class ThrottledLoginsTest {
                             draft.oidcIssuer = provider.issuer();
                             draft.oidcAudience = "walrus";
                             draft.clusterSecret = "s";
+                            draft.kafkaPort = 0;
                         });
         Policies.add(
                 node.node(), Acl.allow("oidc:alice", Acl.Operation.ALL, Acl.Resource.TOPIC, "*"));
@@ -65,30 +73,40 @@ final class ThrottledLoginsTest {
 
     @Test
     @Tag("slow")
-    void backlogThatOutlastsItsTokenIsStoredOnceAndInOrder() {
-        Promise<Void> closed = Promise.promise();
-        var metrics =
-                new ClientMetrics() {
-                    @Override
-                    public void connectionClosed() {
-                        closed.tryComplete();
-                    }
-                };
+    void backlogThatOutlastsItsTokenLosesNothing() {
         var options =
                 new WalrusClientOptions()
                         .setAddresses("127.0.0.1:" + node.node().clientPort())
-                        .setMetrics(metrics)
+                        .setStoredOnce(false)
                         .setTokenSupplier(
                                 () -> Future.succeededFuture(provider.token("alice", 6_000)));
         WalrusClient client = WalrusClient.create(vertx, options);
         await(client.append("orders", LARGE));
         var appends = IntStream.range(0, 20).mapToObj(i -> client.append("orders", LARGE)).toList();
 
-        await(closed.future());
+        awaitExpiry(provider.token("alice", 7_000));
         limit(1e9);
 
         assertThat(appends).map(append -> await(append).offset()).isSorted();
         assertThat(await(client.offsets("orders")).end()).isEqualTo(21);
+    }
+
+    @Test
+    @Tag("slow")
+    void delayedProduceOutlastsItsToken() throws IOException {
+        try (var kafka = new RawKafkaClient(node.node().kafkaPort())) {
+            assertThat(LoginsTest.logIn(kafka, provider.token("alice", HOUR)).errorCode()).isZero();
+            assertThat(produce(kafka)).isZero();
+            assertThat(LoginsTest.logIn(kafka, provider.token("alice", 5_000)).errorCode())
+                    .isZero();
+            Future<Short> delayed = vertx.executeBlocking(() -> produce(kafka));
+
+            awaitExpiry(provider.token("alice", 6_000));
+            limit(1e9);
+
+            assertThat(await(delayed)).isZero();
+            assertThat(LoginsTest.logIn(kafka, provider.token("alice", HOUR)).errorCode()).isZero();
+        }
     }
 
     @Test
@@ -125,6 +143,26 @@ final class ThrottledLoginsTest {
                     .atMost(Duration.ofSeconds(30))
                     .until(() -> provider.fetches.get() > fetches);
         }
+    }
+
+    private void awaitExpiry(String token) {
+        try (RawClient idle = node.connect()) {
+            assertThat(idle.ask("AUTH " + token)).isEqualTo("OK");
+            assertThat(idle.receive()).contains("the login has expired");
+        }
+    }
+
+    private static short produce(RawKafkaClient kafka) throws IOException {
+        var partition =
+                new PartitionProduceData()
+                        .setRecords(
+                                MemoryRecords.withRecords(
+                                        Compression.NONE, new SimpleRecord(new byte[1_000])));
+        var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
+        request.topicData()
+                .add(new TopicProduceData().setName("orders").setPartitionData(List.of(partition)));
+        var topic = kafka.call(request, 9, ProduceResponseData.class).responses().iterator().next();
+        return topic.partitionResponses().get(0).errorCode();
     }
 
     /** Withdraws the provider's key, and returns an AUTH request for its successor. */

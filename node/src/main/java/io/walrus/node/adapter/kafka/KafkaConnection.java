@@ -189,7 +189,9 @@ final class KafkaConnection implements FrameReader.Owner {
                 waiting.isEmpty()
                         ? !started.isEmpty() && !isProducing
                         : !waiting.getLast().isProduce();
-        return throttle.admitProduce(length, followsOthers);
+        boolean isAdmitted = throttle.admitProduce(length, followsOthers);
+        authentication.gate().login().setDelayed(!isAdmitted);
+        return isAdmitted;
     }
 
     /** Any thread may call. One turn serves all frames and results that have arrived by then. */

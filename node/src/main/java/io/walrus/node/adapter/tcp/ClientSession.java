@@ -372,6 +372,7 @@ final class ClientSession {
             hasFinishedFrame = true;
             whenActive.run();
         }
+        dispatcher.logins().login().setDelayed(throttle.isWaiting());
         if (throttle.isWaiting() && !memory.mayKeepWhileThrottled(parkWaiting())) {
             dropWaiting();
             shed();

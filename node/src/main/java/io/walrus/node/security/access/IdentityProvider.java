@@ -36,6 +36,9 @@ public interface IdentityProvider {
      */
     long leftMillis(Accepted token);
 
+    /** Returns the time of the clock by which tokens expire. */
+    long nowMillis();
+
     /** Returns why the latest request for keys has failed. */
     Optional<String> problem();
 

@@ -41,6 +41,14 @@ public final class Login {
      */
     private static final int CREDENTIAL_CHARS_MAX = 15_000;
 
+    /** How long a login may outlast its token while a quota delays the connection. */
+    private static final long GRACE_MILLIS_MAX = 300_000;
+
+    /** The time that a connection has after a delay to reach the renewal in its backlog. */
+    private static final long CATCH_UP_MILLIS = 10_000;
+
+    private static final long STILL_DELAYED = Long.MAX_VALUE;
+
     private static final String WRONG_PASSWORD = "the user name or the password is wrong";
 
     /**
@@ -66,6 +74,8 @@ public final class Login {
     private final AtomicReference<Session> session =
             new AtomicReference<>(new Session(Identity.ANONYMOUS, null));
 
+    private volatile long graceEndMillis;
+
     Login(AccessControl control, Origin origin) {
         this.control = control;
         this.checks = control.loginChecks();
@@ -82,7 +92,7 @@ public final class Login {
     /** Returns the same object until the next login, or until this one expires. */
     public Identity identity() {
         Session current = current();
-        if (current.token() == null || provider().leftMillis(current.token()) > 0) {
+        if (current.token() == null || leftMillis(current.token()) > 0) {
             return current.identity();
         }
         session.compareAndSet(
@@ -98,7 +108,30 @@ public final class Login {
     /** Returns the time until the login expires, or 0 if it never does or already has. */
     public long leftMillis() {
         Accepted token = current().token();
-        return token == null ? 0 : provider().leftMillis(token);
+        return token == null ? 0 : leftMillis(token);
+    }
+
+    /** A withdrawn key ends the grace period too. */
+    private long leftMillis(Accepted token) {
+        long validMillis = provider().leftMillis(token);
+        if (validMillis > 0) {
+            return validMillis;
+        }
+        long endMillis = Math.min(graceEndMillis, token.expiryMillis() + GRACE_MILLIS_MAX);
+        return provider().leftMillis(new Accepted(token.subject(), endMillis, token.key()));
+    }
+
+    /**
+     * Notes whether a quota delays the connection's requests. A renewal may follow them, so the
+     * login gets a grace period, unless it has already expired. Only the connection's thread may
+     * call.
+     */
+    public void setDelayed(boolean isDelayed) {
+        if (isDelayed && leftMillis() > 0) {
+            graceEndMillis = STILL_DELAYED;
+        } else if (!isDelayed && graceEndMillis == STILL_DELAYED) {
+            graceEndMillis = provider().nowMillis() + CATCH_UP_MILLIS;
+        }
     }
 
     /** Returns whether the listener and the node offer a method. */
@@ -111,14 +144,18 @@ public final class Login {
 
     /** Returns the names of the methods that are offered. */
     public List<String> methods() {
-        return isOnlyAnonymous() ? List.of(nameOf(LoginMethod.ANONYMOUS)) : Stream.of(LoginMethod.values()).filter(this::accepts).map(Login::nameOf).toList();
-}
+        return isOnlyAnonymous()
+                ? List.of(nameOf(LoginMethod.ANONYMOUS))
+                : Stream.of(LoginMethod.values()).filter(this::accepts).map(Login::nameOf).toList();
+    }
 
-/** Returns whether the node needs no login, and knows of nobody who could log in. */
-public boolean isOnlyAnonymous() {
-AccessRules rules = control.rules();
-return !rules.isEnforced() && rules.policy().users().isEmpty() && accepts(LoginMethod.ANONYMOUS);
-}
+    /** Returns whether the node needs no login, and has no users who could log in. */
+    public boolean isOnlyAnonymous() {
+        AccessRules rules = control.rules();
+        return !rules.isEnforced()
+                && rules.policy().users().isEmpty()
+                && accepts(LoginMethod.ANONYMOUS);
+    }
 
     /** Returns whether the tokens file is the only source of passwords and tokens. */
     public boolean usesOnlyTheFile() {
