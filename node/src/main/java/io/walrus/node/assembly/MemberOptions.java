@@ -15,6 +15,10 @@ final class MemberOptions {
 
     private MemberOptions() {}
 
+    static boolean offersTls(NodeOptions options) {
+        return !options.tlsCert().isEmpty() && !options.raftTls().equals("off");
+    }
+
     /**
      * @param clientPort the port that the node has reserved for clients
      */
@@ -23,7 +27,7 @@ final class MemberOptions {
         var toOthers = Advertised.parse("raft", options.raftAdvertiseHost(), false);
         var toClients = Advertised.parse("client", options.clientAdvertise(), true);
         var member = new RaftMetadataOptions();
-        if (!options.tlsCert().isEmpty() && !options.raftTls().equals("off")) {
+        if (offersTls(options)) {
             member.tls(tls::forRaftPort, tls::forPeers)
                     .tlsRequired(options.raftTls().equals("required"));
         }

@@ -1,5 +1,6 @@
 package io.walrus.node.assembly;
 
+import java.util.Optional;
 import io.vertx.core.Future;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.raft.RaftMetadata;
@@ -25,11 +26,12 @@ final class PeerChecks {
                             "the cluster enforces logins, but this node has no secret; "
                                     + PeerSecurity.SECRET_ADVICE));
         }
-        if (!policy.users().isEmpty()) {
-            access.peerSecurity()
-                    .passwordRisk()
-                    .ifPresent(risk -> LOG.log(System.Logger.Level.WARNING, risk));
-        }
+        Optional<String> risk = policy.users().isEmpty() ? Optional.empty() : current(options, metadata).passwordRisk();
+if (risk.isPresent() && !MemberOptions.offersTls(options)) {
+return Future.failedFuture(new IllegalArgumentException("the cluster has users, but this node has no TLS on its Raft port; " + risk.get()));
+}
+// The other node may merely be down.
+risk.ifPresent(text -> LOG.log(System.Logger.Level.WARNING, text));
         return Future.succeededFuture();
     }
 

@@ -1,6 +1,7 @@
 package io.walrus.node.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -204,7 +205,7 @@ final class RaftTlsTest {
 
     @Test
     @Tag("slow")
-    void newNodeReceivesVerifiersOnlyOverTls() {
+    void clusterWithUsersRefusesNewAndReturningNodesWithoutTls() {
         Consumer<NodeOptions.Draft> secret = draft -> draft.clusterSecret = "secret";
         Consumer<NodeOptions.Draft> remote =
                 secret.andThen(
@@ -220,8 +221,9 @@ final class RaftTlsTest {
         assertThat(Policies.caughtUp(second).users()).containsKey("ada");
         assertThat(takeTraffic()).doesNotContain("SCRAM-SHA-256");
 
-        // The quorum now depends on this member, so it may return without TLS.
-        NodeFixture.await(launch(2, "off", "node", remote));
+        assertThatThrownBy(() -> NodeFixture.await(launch(2, "off", "node", remote)))
+                .hasMessageContainingAll("no TLS on its Raft port", "--raft-tls required");
+        NodeFixture.await(launch(2, "optional", "node", remote));
     }
 
     @Test

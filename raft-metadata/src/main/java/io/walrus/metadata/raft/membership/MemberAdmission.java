@@ -169,8 +169,8 @@ public final class MemberAdmission {
     }
 
     /**
-     * Returns why a new store must not receive the metadata yet. Existing members are exempt,
-     * because the cluster may need them for its quorum.
+     * Returns why a new store must not receive the metadata yet. An existing member checks its own
+     * settings once it has caught up.
      */
     private Optional<String> riskToVerifiers(ClusterMetadata view, NodeMetadata node) {
         Stream<String> addresses =
