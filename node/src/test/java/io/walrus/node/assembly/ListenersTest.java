@@ -233,7 +233,11 @@ final class ListenersTest {
                         "advertised as " + kafka(node));
     }
 
-    @Test
+    @Test void startMessageOmitsOidcWithoutAnIssuer() {
+assertThat(StartMessage.of(start(1, PORTS), Duration.ZERO).lines()).contains("  listener outside  no TLS; logins: token, password, scram");
+}
+
+@Test
     void addedListenerRequiresALoginAndRefusesThePeerToken() {
         WalrusNode node = start(1, PORTS);
         String asPeer = "AUTH " + PeerToken.of(node.view().clusterId(), "");

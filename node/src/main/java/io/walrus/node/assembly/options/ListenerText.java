@@ -172,7 +172,9 @@ public final class ListenerText {
                 hasIssuer || words.stream().noneMatch(word -> login(word) == LoginMethod.OIDC),
                 "the login method 'oidc' requires a provider; set --oidc-issuer and --oidc-audience");
         return words.isEmpty()
-                ? Origin.DEFAULT_METHODS
+                ? Origin.DEFAULT_METHODS.stream()
+                        .filter(method -> hasIssuer || method != LoginMethod.OIDC)
+                        .collect(Collectors.toUnmodifiableSet())
                 : words.stream().map(ListenerText::login).collect(Collectors.toUnmodifiableSet());
     }
 
