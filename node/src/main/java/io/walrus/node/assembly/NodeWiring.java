@@ -40,7 +40,6 @@ import io.walrus.node.security.PeerToken;
 import io.walrus.node.security.PortTls;
 import io.walrus.node.security.SecurityFiles;
 import io.walrus.node.security.access.AccessControl;
-import io.walrus.node.security.access.LoginChecks;
 import io.walrus.node.security.access.Quotas;
 import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.replica.BalanceOptions;
@@ -117,6 +116,7 @@ public final class NodeWiring {
     private volatile SegmentStore store;
     private volatile LocalVerticle local;
     private volatile boolean isStopping;
+    private volatile boolean hasCaughtUp;
     private volatile long diskTimer = -1;
     private final NodeConsole console;
     private final SecurityFiles security;
@@ -157,7 +157,10 @@ public final class NodeWiring {
         this.access =
                 new AccessControl(
                         security::rules,
-                        () -> metadata == null ? AccessPolicy.NONE : metadata.view().access());
+                        () -> metadata == null ? AccessPolicy.NONE : metadata.view().access(),
+                        new AccessControl.Freshness(() -> hasCaughtUp, this::leaselessNanos),
+                        () -> PeerChecks.current(options, metadata),
+                        security::loginChecks);
         this.tls = security.tls();
         this.listeners = new NodeListeners(vertx, options, security);
         this.kafka = new KafkaPort(vertx, options, listeners);
@@ -169,7 +172,6 @@ public final class NodeWiring {
      */
     public Future<Void> start(Consumer<OutOfMemoryError> onOutOfMemory) {
         outOfMemory.start();
-        access.awaitPolicy();
         access.audit()
                 .start(
                         options.nodeId(),
@@ -184,14 +186,13 @@ public final class NodeWiring {
                 .compose(matching -> openStorage())
                 .compose(opened -> folders.adopt())
                 .compose(adopted -> security.startLogins(vertx, scheduler))
-                .map(this::useLogins)
                 .compose(adopted -> listeners.reserve())
                 .compose(held -> watchDisk())
                 .compose(watched -> console.open(this::deployConsole, tls.forServer()))
                 .compose(opened -> startMetadata().recover(this::rejoinIfOutdated))
                 .andThen(this::trustPolicy)
                 .compose(started -> folders.stamp(metadata))
-                .compose(stamped -> PeerChecks.start(options, metadata, access))
+                .compose(stamped -> PeerChecks.check(options, metadata))
                 .compose(checked -> startRouting())
                 .compose(routed -> openForThisProcess())
                 .compose(opened -> openClientPort())
@@ -214,11 +215,6 @@ public final class NodeWiring {
 
     AccessControl access() {
         return access;
-    }
-
-    private LoginChecks useLogins(LoginChecks checks) {
-        access.checkLoginsWith(checks);
-        return checks;
     }
 
     SecurityFiles security() {
@@ -380,9 +376,11 @@ public final class NodeWiring {
 
     /** A node that has joined has applied its own registration, and so every earlier change. */
     private void trustPolicy(AsyncResult<Void> joined) {
-        if (joined.succeeded()) {
-            access.policyLoaded(() -> clockNanos.getAsLong() - metadata.leaseDeadlineNanos());
-        }
+        hasCaughtUp = joined.succeeded();
+    }
+
+    private long leaselessNanos() {
+        return clockNanos.getAsLong() - metadata.leaseDeadlineNanos();
     }
 
     /** A member that was recognised as an old copy joins as a new store when it starts again. */

@@ -15,7 +15,7 @@ import java.util.Optional;
  */
 final class NodeLogins {
     private final NodeOptions options;
-    private volatile Optional<IdentityProvider> provider = Optional.empty();
+    private volatile LoginChecks checks = LoginChecks.INLINE;
     private volatile boolean isStopped;
 
     NodeLogins(NodeOptions options) {
@@ -52,7 +52,8 @@ final class NodeLogins {
     }
 
     /** Blocks while it reads from the data directory. */
-    LoginChecks start(Scheduler clock) {
+    void start(Scheduler clock) {
+        Optional<IdentityProvider> provider = Optional.empty();
         String name = "walrus-login-" + options.nodeId();
         if (!options.oidcIssuer().isEmpty()) {
             var settings =
@@ -69,23 +70,28 @@ final class NodeLogins {
                                     clock,
                                     LoginChecks.workers(name + "-keys", 1)));
         }
+        int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
+        checks =
+                new LoginChecks(
+                        PrincipalRules.parse(options.tlsPrincipalRules()),
+                        provider,
+                        LoginChecks.workers(name + "-passwords", threads),
+                        LoginChecks.workers(name + "-signatures", threads));
         if (isStopped) {
             stop();
         }
-        int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
-        return new LoginChecks(
-                PrincipalRules.parse(options.tlsPrincipalRules()),
-                provider,
-                LoginChecks.workers(name + "-passwords", threads),
-                LoginChecks.workers(name + "-signatures", threads));
+    }
+
+    LoginChecks checks() {
+        return checks;
     }
 
     Optional<String> providerProblem() {
-        return provider.flatMap(IdentityProvider::problem);
+        return checks.provider().flatMap(IdentityProvider::problem);
     }
 
     void stop() {
         isStopped = true;
-        provider.ifPresent(IdentityProvider::stop);
+        checks.provider().ifPresent(IdentityProvider::stop);
     }
 }

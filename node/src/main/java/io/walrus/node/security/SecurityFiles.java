@@ -107,8 +107,17 @@ public final class SecurityFiles {
     }
 
     /** Uses the data directory, which the node must have locked. */
-    public Future<LoginChecks> startLogins(Vertx vertx, Scheduler clock) {
-        return vertx.executeBlocking(() -> logins.start(clock));
+    public Future<Void> startLogins(Vertx vertx, Scheduler clock) {
+        return vertx.executeBlocking(
+                () -> {
+                    logins.start(clock);
+                    return null;
+                });
+    }
+
+    /** A connection keeps the result, so no port may open before {@link #startLogins} has ended. */
+    public LoginChecks loginChecks() {
+        return logins.checks();
     }
 
     public void stop() {

@@ -14,6 +14,7 @@ import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import io.vertx.core.json.JsonObject;
 import io.walrus.internal.PasswordToken;
+import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.assembly.options.OidcSettings;
@@ -23,6 +24,7 @@ import io.walrus.node.security.access.IdentityProvider;
 import io.walrus.node.security.access.Login;
 import io.walrus.node.security.access.LoginChecks;
 import io.walrus.node.security.access.Origin;
+import io.walrus.node.security.access.PeerSecurity;
 import io.walrus.node.security.access.PrincipalRules;
 import io.walrus.node.security.access.Tokens;
 import io.walrus.node.task.ManualScheduler;
@@ -100,31 +102,33 @@ final class OidcProviderTest {
         assertThat(outcomeOf(logIn(token)).refusal()).contains(reason);
     }
 
-    @Test void delayedLoginOutlastsItsTokenByAtMostFiveMinutes() {
-Login login = delayedLogin();
+    @Test
+    void delayedLoginOutlastsItsTokenByAtMostFiveMinutes() {
+        Login login = delayedLogin();
 
-clock.advance(HOUR + 299_999);
-login.setDelayed(false);
-login.setDelayed(true);
-assertThat(login.hasExpired()).isFalse();
-clock.advance(1);
-assertThat(login.hasExpired()).isTrue();
-}
+        clock.advance(HOUR + 299_999);
+        login.setDelayed(false);
+        login.setDelayed(true);
+        assertThat(login.hasExpired()).isFalse();
+        clock.advance(1);
+        assertThat(login.hasExpired()).isTrue();
+    }
 
-@Test void gracePeriodEndsSoonAfterTheDelayAndDoesNotReturn() {
-Login login = delayedLogin();
-clock.advance(HOUR);
-login.setDelayed(false);
+    @Test
+    void gracePeriodEndsSoonAfterTheDelayAndDoesNotReturn() {
+        Login login = delayedLogin();
+        clock.advance(HOUR);
+        login.setDelayed(false);
 
-clock.advance(9_999);
-login.setDelayed(false);
-assertThat(login.hasExpired()).isFalse();
-clock.advance(1);
-login.setDelayed(true);
-assertThat(login.hasExpired()).isTrue();
-}
+        clock.advance(9_999);
+        login.setDelayed(false);
+        assertThat(login.hasExpired()).isFalse();
+        clock.advance(1);
+        login.setDelayed(true);
+        assertThat(login.hasExpired()).isTrue();
+    }
 
-@Test
+    @Test
     void onlyTheProvidersPrivateKeyCanSign() throws JOSEException {
         var payload = new Payload(claims().encode());
         var symmetric = new JWSObject(new JWSHeader(JWSAlgorithm.HS256), payload);
@@ -308,13 +312,13 @@ assertThat(login.hasExpired()).isTrue();
     }
 
     private Login delayedLogin() {
-Login login = newGate().login();
-login.introduce(valid);
-login.setDelayed(true);
-return login;
-}
+        Login login = newGate().login();
+        login.introduce(valid);
+        login.setDelayed(true);
+        return login;
+    }
 
-private JsonObject claims() {
+    private JsonObject claims() {
         return server.claims("alice", HOUR);
     }
 
@@ -334,13 +338,19 @@ private JsonObject claims() {
     }
 
     private AccessGate newGate() {
-        AccessControl control = AccessControl.of(Tokens::open);
-        control.checkLoginsWith(
+        var checks =
                 new LoginChecks(
                         PrincipalRules.DEFAULT,
                         Optional.of(provider),
                         Runnable::run,
-                        Runnable::run));
+                        Runnable::run);
+        var control =
+                new AccessControl(
+                        Tokens::open,
+                        () -> AccessPolicy.NONE,
+                        AccessControl.Freshness.CURRENT,
+                        () -> PeerSecurity.PROTECTED,
+                        () -> checks);
         return control.newGate(Origin.of("127.0.0.1"));
     }
 }

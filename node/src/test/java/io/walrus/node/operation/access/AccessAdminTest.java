@@ -19,6 +19,7 @@ import io.walrus.node.Policies;
 import io.walrus.node.RawClient;
 import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.LoginChecks;
 import io.walrus.node.security.access.Origin;
 import io.walrus.node.security.access.PeerSecurity;
 import io.walrus.node.security.access.ScramVerifier;
@@ -147,7 +148,13 @@ class AccessAdminTest {
                     Acl.allow("ada", Operation.ALL, Resource.CLUSTER, Acl.CLUSTER_NAME));
             var known = new AtomicReference<>(AccessPolicy.NONE);
             AccessGate anonymous =
-                    new AccessControl(Tokens::open, known::get).newGate(Origin.of(""));
+                    new AccessControl(
+                                    Tokens::open,
+                                    known::get,
+                                    AccessControl.Freshness.CURRENT,
+                                    () -> PeerSecurity.PROTECTED,
+                                    () -> LoginChecks.INLINE)
+                            .newGate(Origin.of(""));
             Executor afterCatchingUp =
                     task -> {
                         known.set(node.node().view().access());
@@ -210,9 +217,13 @@ class AccessAdminTest {
                                 id -> false))
                 .isEmpty();
         assertThat(PeerSecurity.exposed(1, remote, id -> id == 2)).isEmpty();
-        AccessControl control = AccessControl.of(Tokens::open);
-        control.watchPeers(
-                () -> new PeerSecurity(true, PeerSecurity.exposed(1, remote, id -> false)));
+        var control =
+                new AccessControl(
+                        Tokens::open,
+                        () -> AccessPolicy.NONE,
+                        AccessControl.Freshness.CURRENT,
+                        () -> new PeerSecurity(true, PeerSecurity.exposed(1, remote, id -> false)),
+                        () -> LoginChecks.INLINE);
 
         assertThatThrownBy(
                         () ->

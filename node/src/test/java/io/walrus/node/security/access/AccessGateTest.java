@@ -34,7 +34,15 @@ final class AccessGateTest {
 
     private Tokens tokens = Tokens.parse("{\"tokens\": [" + TOKEN.entry() + "]}");
     private AccessPolicy policy = AccessPolicy.NONE.with(password(VERIFIER));
-    private final AccessControl control = new AccessControl(() -> tokens, () -> policy);
+    private boolean isLoaded = true;
+    private long leaselessNanos;
+    private final AccessControl control =
+            new AccessControl(
+                    () -> tokens,
+                    () -> policy,
+                    new AccessControl.Freshness(() -> isLoaded, () -> leaselessNanos),
+                    () -> PeerSecurity.PROTECTED,
+                    () -> LoginChecks.INLINE);
     private final RequestLogins logins = new RequestLogins(control, Origin.DEFAULT_METHODS);
     private final AccessGate gate = logins.gateOf("127.0.0.1", "alice", "secret").join();
 
@@ -109,10 +117,10 @@ final class AccessGateTest {
     @Test
     void nodeWithoutALeaseHonoursThePolicyForAMinute() {
         use(acls("READ:TOPIC:t"));
-        control.policyLoaded(() -> TimeUnit.SECONDS.toNanos(59));
+        leaselessNanos = TimeUnit.SECONDS.toNanos(59);
         assertThat(answer("GET t")).isEmpty();
 
-        control.policyLoaded(() -> TimeUnit.SECONDS.toNanos(61));
+        leaselessNanos = TimeUnit.SECONDS.toNanos(61);
         assertThat(answer("GET t")).startsWith("NO_LEADER");
         assertThat(logins.gateOf("127.0.0.1", "any", TOKEN.token()).join().outage()).isEmpty();
 
@@ -123,7 +131,7 @@ final class AccessGateTest {
 
     @Test
     void startingNodeIsOpenOnlyWhileItKnowsOfNoRules() {
-        control.awaitPolicy();
+        isLoaded = false;
         assertThat(gate.outage()).isPresent();
         assertThat(logins.gateOf("127.0.0.1", "", TOKEN.token()).join().outage()).isEmpty();
 

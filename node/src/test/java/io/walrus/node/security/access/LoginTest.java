@@ -29,7 +29,14 @@ final class LoginTest {
     private static final AccessPolicy POLICY = policyOf(VERIFIER.text());
     private static final String ALICE = new PasswordToken("alice", "pencil").text();
 
-    private final AccessControl control = new AccessControl(() -> FILE, () -> POLICY);
+    private LoginChecks checks = LoginChecks.INLINE;
+    private final AccessControl control =
+            new AccessControl(
+                    () -> FILE,
+                    () -> POLICY,
+                    AccessControl.Freshness.CURRENT,
+                    () -> PeerSecurity.PROTECTED,
+                    () -> checks);
 
     @Test
     void eachCredentialWorksOnlyWithItsOwnMethod() {
@@ -56,8 +63,7 @@ final class LoginTest {
         Executor workers = LoginChecks.workers("test", 1);
         var blocked = new Semaphore(0);
         workers.execute(blocked::acquireUninterruptibly);
-        control.checkLoginsWith(
-                new LoginChecks(PrincipalRules.DEFAULT, Optional.empty(), workers, workers));
+        checks = new LoginChecks(PrincipalRules.DEFAULT, Optional.empty(), workers, workers);
         var queued = login(LoginMethod.PASSWORD).authenticate(ALICE).toCompletableFuture();
         for (int i = 1; i < LoginChecks.QUEUED_MAX; i++) {
             workers.execute(() -> {});
