@@ -17,7 +17,7 @@ services:
     environment:
       <<: *environment
       WALRUS_LISTENERS: >-
-        outside logins=token+password+scram+oidc
+        outside logins=token+password+scram
         client-port=8090 client-advertise=127.0.0.1:8080
         kafka-port=9094 kafka-advertise=127.0.0.1:19092
 
@@ -26,7 +26,7 @@ services:
     environment:
       <<: *environment
       WALRUS_LISTENERS: >-
-        outside logins=token+password+scram+oidc
+        outside logins=token+password+scram
         client-port=8090 client-advertise=127.0.0.1:8081
         kafka-port=9094 kafka-advertise=127.0.0.1:19093
 
@@ -35,6 +35,6 @@ services:
     environment:
       <<: *environment
       WALRUS_LISTENERS: >-
-        outside logins=token+password+scram+oidc
+        outside logins=token+password+scram
         client-port=8090 client-advertise=127.0.0.1:8082
         kafka-port=9094 kafka-advertise=127.0.0.1:19094

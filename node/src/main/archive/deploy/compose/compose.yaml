@@ -51,7 +51,7 @@ services:
       WALRUS_CLIENT_ADVERTISE: walrus1:8080
       WALRUS_KAFKA_ADVERTISE: walrus1:9092
       WALRUS_LISTENERS: >-
-        outside logins=anonymous+token+password+scram+oidc
+        outside logins=anonymous+token+password+scram
         client-port=8090 client-advertise=127.0.0.1:8080
         kafka-port=9094 kafka-advertise=127.0.0.1:19092
     ports: ["127.0.0.1:8080:8090", "127.0.0.1:19092:9094", "127.0.0.1:8180:8180"]
@@ -66,7 +66,7 @@ services:
       WALRUS_CLIENT_ADVERTISE: walrus2:8080
       WALRUS_KAFKA_ADVERTISE: walrus2:9092
       WALRUS_LISTENERS: >-
-        outside logins=anonymous+token+password+scram+oidc
+        outside logins=anonymous+token+password+scram
         client-port=8090 client-advertise=127.0.0.1:8081
         kafka-port=9094 kafka-advertise=127.0.0.1:19093
     ports: ["127.0.0.1:8081:8090", "127.0.0.1:19093:9094", "127.0.0.1:8181:8180"]
@@ -81,7 +81,7 @@ services:
       WALRUS_CLIENT_ADVERTISE: walrus3:8080
       WALRUS_KAFKA_ADVERTISE: walrus3:9092
       WALRUS_LISTENERS: >-
-        outside logins=anonymous+token+password+scram+oidc
+        outside logins=anonymous+token+password+scram
         client-port=8090 client-advertise=127.0.0.1:8082
         kafka-port=9094 kafka-advertise=127.0.0.1:19094
     ports: ["127.0.0.1:8082:8090", "127.0.0.1:19094:9094", "127.0.0.1:8182:8180"]

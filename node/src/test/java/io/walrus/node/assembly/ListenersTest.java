@@ -14,6 +14,7 @@ import io.walrus.node.WalrusNode;
 import io.walrus.node.adapter.kafka.RawKafkaClient;
 import io.walrus.node.command.StartMessage;
 import io.walrus.node.observe.ListenerView;
+import io.walrus.node.security.ConfiguredListeners;
 import io.walrus.node.security.PeerToken;
 import io.walrus.node.security.PemFiles;
 import io.walrus.node.security.access.NewToken;
@@ -200,6 +201,17 @@ final class ListenersTest {
                                 .toList());
     }
 
+    @Test
+    void nodeAcceptsTheListenersOfCompose() throws IOException {
+        for (String setting : composeListeners("compose.yaml")) {
+            String listener = setting.substring(setting.indexOf("outside")).replaceAll("\\s+", " ");
+            NodeOptions options =
+                    NodeOptions.DEFAULTS.with(draft -> draft.listeners = List.of(listener));
+
+            assertThat(ConfiguredListeners.of(options)).hasSize(2);
+        }
+    }
+
     private static List<String> composeListeners(String file) throws IOException {
         return Pattern.compile("WALRUS_LISTENERS: >-(\\R {8}.*)+")
                 .matcher(Files.readString(Path.of("src/main/archive/deploy/compose", file)))
@@ -233,11 +245,13 @@ final class ListenersTest {
                         "advertised as " + kafka(node));
     }
 
-    @Test void startMessageOmitsOidcWithoutAnIssuer() {
-assertThat(StartMessage.of(start(1, PORTS), Duration.ZERO).lines()).contains("  listener outside  no TLS; logins: token, password, scram");
-}
+    @Test
+    void startMessageOmitsOidcWithoutAnIssuer() {
+        assertThat(StartMessage.of(start(1, PORTS), Duration.ZERO).lines())
+                .contains("  listener outside  no TLS; logins: token, password, scram");
+    }
 
-@Test
+    @Test
     void addedListenerRequiresALoginAndRefusesThePeerToken() {
         WalrusNode node = start(1, PORTS);
         String asPeer = "AUTH " + PeerToken.of(node.view().clusterId(), "");
