@@ -22,6 +22,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The engine as {@link SimulatedWal} runs it: on one thread, deterministic and crash-safe. */
@@ -171,6 +172,25 @@ class SingleThreadedEngineTest {
             assertThat(wal.stats().syncs()).isGreaterThan(syncs);
             tasks.advance(INTERVAL.multipliedBy(10).plusMillis(30));
         }
+    }
+
+    @ParameterizedTest(name = "{0} ms apart")
+    @CsvSource({"0, 0", "10, 5"})
+    void journaledFilesAreSyncedInSmallStepsOnlyAtLowRates(int pauseMillis, int fileSyncs) {
+        Wal wal =
+                SimulatedWal.open(options(FsyncPolicy.each()).fileBytes(16 << 20), disk, tasks, 1);
+        // After this, the topic has a file that holds all further entries.
+        for (int i = 0; i < 384; i++) {
+            wal.append("a", new byte[16 << 10]);
+        }
+        wal.sync();
+        long before = wal.stats().syncs();
+        int appends = 48;
+        for (int i = 0; i < appends; i++) {
+            wal.append("a", new byte[16 << 10]);
+            tasks.advance(Duration.ofMillis(pauseMillis));
+        }
+        assertThat(wal.stats().syncs() - before).isEqualTo(appends + fileSyncs);
     }
 
     @Test

@@ -260,7 +260,9 @@ public final class Engine {
     }
 
     private Committer committer(EngineRuntime runtime) {
-        var maintenance = new JournalMaintenance(journal, syncer, health, journalMaker, flusher);
+        var maintenance =
+                new JournalMaintenance(
+                        journal, syncer, health, journalMaker, flusher, runtime::nanoTime);
         return new Committer(
                 health, journal, syncer, completer, maintenance, options.spin(), runtime);
     }

@@ -166,7 +166,9 @@ final class JournalTest {
         var flusher =
                 new Flusher(health, slow, completer, FsyncPolicy.none(), new ThreadedRuntime());
         flusher.start();
-        var maintenance = new JournalMaintenance(journal, slow, health, Runnable::run, flusher);
+        var maintenance =
+                new JournalMaintenance(
+                        journal, slow, health, Runnable::run, flusher, System::nanoTime);
         journal.rotate(slow);
         maintenance.look();
         await(running);
