@@ -3,6 +3,7 @@ package io.walrus.bench;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -38,15 +39,22 @@ public final class SteadyAppends implements AutoCloseable {
     }
 
     /**
-     * Waits for the appends that were sent between then and now, and returns their sorted
-     * latencies.
+     * Waits for the appends that were sent between then and now, and returns their latencies.
+     * Earlier appends are forgotten.
      */
     public double[] millisSince(long startNanos) {
+        sent.removeIf(
+                append -> append.atNanos() - startNanos < 0 && append.latencyMillis().succeeded());
         return List.copyOf(sent).stream()
                 .filter(append -> append.atNanos() - startNanos >= 0)
                 .mapToDouble(append -> append.latencyMillis().await())
-                .sorted()
                 .toArray();
+    }
+
+    /** Returns the 99th percentile of all latencies in these windows. */
+    public static double p99(List<double[]> windows) {
+        double[] millis = windows.stream().flatMapToDouble(Arrays::stream).sorted().toArray();
+        return millis[millis.length * 99 / 100];
     }
 
     @Override

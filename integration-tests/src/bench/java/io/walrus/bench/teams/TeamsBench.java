@@ -1,9 +1,11 @@
 package io.walrus.bench.teams;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.bench.Comparison;
 import io.walrus.bench.Comparison.Figure;
 import io.walrus.bench.Comparison.Side;
 import io.walrus.bench.SteadyAppends;
+import io.walrus.bench.machine.IdlePriority;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.teams.Traffic.Kind;
 import io.walrus.client.WalrusClient;
@@ -21,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * The {@code teams} suite. The exit code is 1 if a row failed or {@code --check} found a missed
@@ -34,7 +38,7 @@ public final class TeamsBench {
               --rows a,b       only these of acls, quotas
               --list           print the names of the rows
               --rounds N       alternating rounds (5)
-              --millis N       the window of each measurement (1500)
+              --millis N       the window of each measurement; twice that for quotas (1500)
               --warmup S       throttled traffic before the first round of quotas (120)
               --check          exit with 1 if a target is missed
               --dir DIR        where the node stores its data (target/bench-data)
@@ -43,10 +47,16 @@ public final class TeamsBench {
             """;
 
     private static final int QUOTA_BYTES = 2_000_000;
+    private static final int WARM_UP_QUOTA_BYTES = 20_000_000;
+    private static final int WARM_UP_REQUEST_BYTES = 16 << 10;
     private static final int TURN_MILLIS = 60;
 
-    /** The requests that a paused client still has in flight pass its quota in this time. */
-    private static final int DRAIN_MILLIS = 300;
+    private static final int THROTTLED_TURN_MILLIS = 500;
+
+    /**
+     * In this time, a paused client's last requests pass, and the next client uses up its savings.
+     */
+    private static final int SETTLE_MILLIS = 300;
 
     private List<String> rows = ROWS;
     private int rounds = 5;
@@ -200,8 +210,9 @@ public final class TeamsBench {
 
     private void measureQuotas(SharedNode node, Comparison comparison) throws Exception {
         node.setAcls(0);
-        node.setQuotas(QUOTA_BYTES);
         WalrusClient other = node.connect(SharedNode.OTHER);
+        warmUpRequests(node, other);
+        node.setQuotas(QUOTA_BYTES);
         Map<Kind, Traffic> clients = new EnumMap<>(Kind.class);
         for (Kind kind : Kind.values()) {
             clients.put(kind, new Traffic(node, kind, SharedNode.LARGE_TOPIC, 1_000));
@@ -209,47 +220,85 @@ public final class TeamsBench {
         try (var appends =
                 new SteadyAppends(
                         node.vertx, entry -> other.append(SharedNode.OTHER_TOPIC, entry))) {
-            // At these low rates, the JVMs compile for minutes, which delays appends on few cores.
-            Thread.sleep(1_000L * warmupSeconds);
+            Thread.sleep(500L * warmupSeconds);
             clients.values().forEach(Traffic::pause);
+            throttleInTurns(clients, appends, new Comparison("warm-up", System.err));
+            IdlePriority.setForCompilers();
             for (int round = 1; round <= rounds; round++) {
                 comparison.beginRound(round);
-                for (Kind kind : Kind.values()) {
-                    Traffic traffic = Objects.requireNonNull(clients.get(kind));
-                    var p99 =
-                            new Figure(
-                                    kind.title + ": another user's p99 in ms, idle and meanwhile",
-                                    1.5);
-                    for (Side side : Side.inRound(round)) {
-                        double[] millis =
-                                side == Side.SUBJECT
-                                        ? whileThrottled(traffic, kind, appends, comparison)
-                                        : whileIdle(appends);
-                        comparison.add(p99, side, millis[millis.length * 99 / 100]);
-                    }
-                }
+                throttleInTurns(clients, appends, comparison);
             }
         } finally {
             clients.values().forEach(Traffic::close);
         }
     }
 
-    private double[] whileIdle(SteadyAppends appends) throws InterruptedException {
-        Thread.sleep(DRAIN_MILLIS);
-        long startNanos = System.nanoTime();
-        Thread.sleep(windowMillis);
-        return appends.millisSince(startNanos);
+    /**
+     * At the measured rates, the JVMs would take many minutes to compile the code that runs once
+     * per request.
+     */
+    private void warmUpRequests(SharedNode node, WalrusClient other) throws Exception {
+        node.setQuotas(WARM_UP_QUOTA_BYTES);
+        List<Traffic> clients =
+                Stream.of(Kind.values())
+                        .map(
+                                kind ->
+                                        new Traffic(
+                                                node,
+                                                kind,
+                                                SharedNode.LARGE_TOPIC,
+                                                1_000,
+                                                WARM_UP_REQUEST_BYTES))
+                        .toList();
+        try {
+            long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(warmupSeconds) / 2;
+            while (System.nanoTime() - endNanos < 0) {
+                other.append(SharedNode.OTHER_TOPIC, Buffer.buffer(new byte[100])).await();
+            }
+        } finally {
+            clients.forEach(Traffic::close);
+        }
     }
 
-    /** Records the throttled rate, and returns the other user's latencies. */
-    private double[] whileThrottled(
-            Traffic traffic, Kind kind, SteadyAppends appends, Comparison comparison)
+    /** The idle p99 drifts severalfold within seconds, so each figure pools many short windows. */
+    private void throttleInTurns(
+            Map<Kind, Traffic> clients, SteadyAppends appends, Comparison comparison)
             throws InterruptedException {
-        traffic.resume();
-        try {
-            // The window starts after the burst of one second that an idle user has saved.
-            traffic.awaitBytes(QUOTA_BYTES * 3 / 2);
+        List<double[]> idle = new ArrayList<>();
+        List<Throttled> all = new ArrayList<>();
+        clients.forEach(
+                (kind, traffic) ->
+                        all.add(
+                                new Throttled(
+                                        kind,
+                                        traffic,
+                                        new ArrayList<>(),
+                                        new DoubleSummaryStatistics())));
+        for (int turn = 0; turn * THROTTLED_TURN_MILLIS < 2 * windowMillis; turn++) {
+            Thread.sleep(SETTLE_MILLIS);
             long startNanos = System.nanoTime();
+            Thread.sleep(THROTTLED_TURN_MILLIS);
+            idle.add(appends.millisSince(startNanos));
+            for (Throttled one : all) {
+                one.takeTurn(appends);
+            }
+        }
+        all.forEach(one -> one.report(SteadyAppends.p99(idle), comparison));
+    }
+
+    /** One client's rates in a round, and the other user's latencies meanwhile. */
+    private record Throttled(
+            Kind kind, Traffic traffic, List<double[]> latencies, DoubleSummaryStatistics rates) {
+        void takeTurn(SteadyAppends appends) throws InterruptedException {
+            traffic.resume();
+            Thread.sleep(SETTLE_MILLIS);
+            long startNanos = System.nanoTime();
+            rates.accept(traffic.bytesPerSecond(THROTTLED_TURN_MILLIS));
+            latencies.add(appends.millisSince(startNanos));
+            traffic.pause();
+        }
+
+        void report(double idleMillis, Comparison comparison) {
             var rate =
                     new Figure(
                             kind.title + ": MB/s of the quota and of the client",
@@ -257,10 +306,11 @@ public final class TeamsBench {
                             1.1,
                             Figure.ANY);
             comparison.add(rate, Side.REFERENCE, QUOTA_BYTES / 1e6);
-            comparison.add(rate, Side.SUBJECT, traffic.bytesPerSecond(windowMillis) / 1e6);
-            return appends.millisSince(startNanos);
-        } finally {
-            traffic.pause();
+            comparison.add(rate, Side.SUBJECT, rates.getAverage() / 1e6);
+            var p99 =
+                    new Figure(kind.title + ": another user's p99 in ms, idle and meanwhile", 1.5);
+            comparison.add(p99, Side.REFERENCE, idleMillis);
+            comparison.add(p99, Side.SUBJECT, SteadyAppends.p99(latencies));
         }
     }
 }

@@ -22,11 +22,11 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** The measured user's client, which produces or consumes as fast as it can until it is closed. */
 final class Traffic implements AutoCloseable {
-    /** The producers come first, since they fill the topic. */
+    /** A producer comes first, to fill the topic. Neighbours use different quotas. */
     enum Kind {
         NATIVE_PRODUCE("native produce"),
-        KAFKA_PRODUCE("Kafka produce"),
         NATIVE_CONSUME("native consume"),
+        KAFKA_PRODUCE("Kafka produce"),
         KAFKA_CONSUME("Kafka consume");
 
         final String title;
@@ -44,6 +44,7 @@ final class Traffic implements AutoCloseable {
     private final SharedNode node;
     private final String topic;
     private final byte[] entry;
+    private final int inFlightBytes;
     private final CompletableFuture<Void> ended;
 
     /** Only one thread of the client writes it. */
@@ -53,6 +54,11 @@ final class Traffic implements AutoCloseable {
     private volatile CompletableFuture<?> resumed = CompletableFuture.completedFuture(true);
 
     Traffic(SharedNode node, Kind kind, String topic, int entryBytes) {
+        this(node, kind, topic, entryBytes, IN_FLIGHT_BYTES);
+    }
+
+    Traffic(SharedNode node, Kind kind, String topic, int entryBytes, int inFlightBytes) {
+        this.inFlightBytes = inFlightBytes;
         this.node = node;
         this.topic = topic;
         this.entry = new byte[entryBytes];
@@ -115,7 +121,7 @@ final class Traffic implements AutoCloseable {
         Queue<Future<?>> inFlight = new ArrayDeque<>();
         while (continues()) {
             inFlight.add(client.append(topic, payload));
-            if (inFlight.size() > IN_FLIGHT_BYTES / entry.length) {
+            if (inFlight.size() > inFlightBytes / entry.length) {
                 inFlight.remove().await();
                 count(1);
             }
@@ -127,7 +133,7 @@ final class Traffic implements AutoCloseable {
         WalrusClient client = node.connect(SharedNode.MEASURED);
         Place next = Place.FIRST;
         while (continues()) {
-            EntryBatch batch = client.readRecords(topic, next, IN_FLIGHT_BYTES).await();
+            EntryBatch batch = client.readRecords(topic, next, inFlightBytes).await();
             count(batch.entries().size());
             next = batch.next().equals(next) ? Place.FIRST : batch.next();
         }
@@ -136,7 +142,7 @@ final class Traffic implements AutoCloseable {
 
     private void produce() {
         Map<String, Object> settings = node.kafkaSettings();
-        settings.put("buffer.memory", IN_FLIGHT_BYTES);
+        settings.put("buffer.memory", inFlightBytes);
         Callback onReply =
                 (stored, failure) -> {
                     if (failure == null) {
@@ -158,6 +164,9 @@ final class Traffic implements AutoCloseable {
         Map<String, Object> settings = node.kafkaSettings();
         settings.put("max.poll.records", 100_000);
         settings.put("fetch.max.wait.ms", 0);
+        if (inFlightBytes < IN_FLIGHT_BYTES) {
+            settings.put("fetch.max.bytes", inFlightBytes);
+        }
         var partition = new TopicPartition(topic, 0);
         try (var consumer =
                 new KafkaConsumer<>(

@@ -127,7 +127,7 @@ record AppendsRow(
         results.add(
                 new Figure(work + ": p99, ms", work.equals(LOCAL_READS) ? Figure.ANY : 1.5),
                 side,
-                millis[millis.length * 99 / 100]);
+                SteadyAppends.p99(List.of(millis)));
         results.add(new Figure(work + ": appends in the window"), side, millis.length);
     }
 
