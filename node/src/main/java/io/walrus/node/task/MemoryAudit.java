@@ -55,9 +55,7 @@ public final class MemoryAudit implements AutoCloseable {
         for (MemoryAudit audit : OPEN) {
             Audited node = audit.nodes.get(memory);
             if (node != null && !node.isStopping) {
-                // Counting runs the garbage collector, which an empty reservation is not worth.
-                node.lostReservations =
-                        memory.usedBytes().isEmpty() ? 0 : memory.root().countLost();
+                node.lostReservations = memory.root().countLost();
                 node.isStopping = true;
             }
         }

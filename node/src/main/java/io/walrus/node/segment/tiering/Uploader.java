@@ -20,7 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -65,10 +64,8 @@ final class Uploader {
     private final FailureLog failures = new FailureLog(() -> "uploading a sealed segment");
     private final Map<String, Map<StoredSegment, Candidate>> waiting = new HashMap<>();
 
-    private final Set<StoredSegment> running = ConcurrentHashMap.newKeySet();
-
-    /** The buffers of the running uploads. */
-    private final Reservation memory;
+    /** The running uploads, each with the memory for its buffers. */
+    private final Map<StoredSegment, Reservation> running = new ConcurrentHashMap<>();
 
     /** A partition that keeps its turn until there is memory for its upload. */
     private Optional<String> chosen = Optional.empty();
@@ -78,7 +75,6 @@ final class Uploader {
         this.store = node.store();
         this.uploads = uploads;
         this.transfers = transfers;
-        this.memory = node.memory().newReservation();
         this.turns = new PartitionTurns(node, rounds::request);
     }
 
@@ -168,7 +164,7 @@ final class Uploader {
         StoredSegment segment = candidate.segment();
         TopicMetadata topic = segment.topic().knownIn(view).orElseThrow();
         SegmentMetadata row = segment.knownIn(view).orElseThrow();
-        return !running.contains(segment)
+        return !running.containsKey(segment)
                 && candidate.pause().remainingMillis() == 0
                 && view.tiering().orElseThrow().uploads().values().stream()
                         .noneMatch(
@@ -209,17 +205,20 @@ final class Uploader {
                                 .flatMap(SegmentMetadata::size)
                                 .map(SegmentSize::bytes)
                                 .orElse(BUFFER_BYTES));
+        long reservedBytes = running.values().stream().mapToLong(Reservation::bytes).sum();
+        Reservation memory = node.memory().newReservation();
         if (running.isEmpty()) {
             memory.add(bytes);
-        } else if (memory.bytes() + bytes > node.memory().limitBytes() / 4
+        } else if (reservedBytes + bytes > node.memory().limitBytes() / 4
                 || !memory.tryAdd(bytes)) {
+            memory.close();
             return false;
         }
-        running.add(segment);
+        running.put(segment, memory);
         Stages.onComplete(
                 uploads.run(segment, key -> transfers.write(topic, segment.number(), key)),
                 (isPublished, failure) -> {
-                    memory.remove(bytes);
+                    memory.close();
                     ended(candidate, failure == null && isPublished, failure);
                 });
         return true;
