@@ -74,6 +74,27 @@ public record Tiering(
                 || (hasAdopted && formerOwners.stream().anyMatch(former -> isBelow(former, key)));
     }
 
+    /**
+     * Returns the keys that the metadata names, given all its topics. Manifests name further ones.
+     */
+    public Stream<String> keysWith(Collection<TopicMetadata> topics) {
+        return Stream.concat(
+                Stream.of(uploads.keySet(), garbage.keySet()).flatMap(Collection::stream),
+                copiesOf(topics).map(RemoteCopy::key));
+    }
+
+    /** Returns whether the metadata names no key, so that the location may still change. */
+    public boolean isUnusedBy(Collection<TopicMetadata> topics) {
+        return keysWith(topics).findAny().isEmpty();
+    }
+
+    /** Returns the copies of all segments of these partitions. */
+    public static Stream<RemoteCopy> copiesOf(Collection<TopicMetadata> topics) {
+        return topics.stream()
+                .flatMap(topic -> topic.segments().stream())
+                .flatMap(segment -> segment.remote().stream());
+    }
+
     /** Returns the state for a recovered cluster, which can publish none of the running uploads. */
     public Tiering inheritedBy(String newOwner, boolean adopts) {
         Tiering ended = abandoned(uploads.keySet());

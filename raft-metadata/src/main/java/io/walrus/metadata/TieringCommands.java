@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The rules of each {@link TieringCommand}, and the expiry of the objects of removed segments. */
 final class TieringCommands {
@@ -46,10 +45,7 @@ final class TieringCommands {
         if (old != null && old.location().equals(command.location())) {
             return Commands.unchanged(state);
         }
-        if (old != null
-                && (!old.uploads().isEmpty()
-                        || !old.garbage().isEmpty()
-                        || hasCopies(state.topics().values()))) {
+        if (old != null && !old.isUnusedBy(state.topics().values())) {
             return wrongState(
                     state, "the cluster's object store " + old.location(), command.location());
         }
@@ -201,7 +197,7 @@ final class TieringCommands {
     }
 
     static boolean hasCopies(Collection<TopicMetadata> topics) {
-        return topics.stream().anyMatch(topic -> copiesOf(topic).findAny().isPresent());
+        return Tiering.copiesOf(topics).findAny().isPresent();
     }
 
     /**
@@ -221,12 +217,13 @@ final class TieringCommands {
                         : before.topic(name).stream().toList();
         for (TopicMetadata topic : affected) {
             Set<String> kept =
-                    done.next().topic(topic.name()).stream()
-                            .flatMap(TieringCommands::copiesOf)
+                    Tiering.copiesOf(done.next().topic(topic.name()).stream().toList())
                             .map(RemoteCopy::key)
                             .collect(Collectors.toSet());
             for (RemoteCopy copy :
-                    copiesOf(topic).filter(one -> !kept.contains(one.key())).toList()) {
+                    Tiering.copiesOf(List.of(topic))
+                            .filter(one -> !kept.contains(one.key()))
+                            .toList()) {
                 tiering = expired(tiering, copy);
             }
         }
@@ -243,10 +240,6 @@ final class TieringCommands {
     private static Tiering expired(Tiering tiering, RemoteCopy copy) {
         return tiering.withGarbage(
                 copy.key(), copy.isManifest() ? Garbage.EXPIRED_WITH_PIECES : Garbage.EXPIRED);
-    }
-
-    private static Stream<RemoteCopy> copiesOf(TopicMetadata topic) {
-        return topic.segments().stream().flatMap(segment -> segment.remote().stream());
     }
 
     private static boolean hasKey(SegmentMetadata segment, String key) {

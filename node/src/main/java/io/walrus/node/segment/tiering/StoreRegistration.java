@@ -3,7 +3,6 @@ package io.walrus.node.segment.tiering;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
@@ -20,7 +19,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 
 /**
  * Records a node's object store in the metadata, has its marker created, and probes it from then
@@ -115,7 +113,7 @@ public final class StoreRegistration {
                 || (remote.configured().isPresent()
                         && !remote.configured().equals(locationIn(view))
                         && isRegistrar(view)
-                        && keysOf(view).findAny().isEmpty());
+                        && view.tiering().get().isUnusedBy(view.topics().values()));
     }
 
     private CompletionStage<?> record(ClusterMetadata view, String location, String owner) {
@@ -124,27 +122,23 @@ public final class StoreRegistration {
                 : CompletableFuture.completedStage(null);
     }
 
-    /**
-     * A marker that this node has seen is never created again. An upload may be recorded before the
-     * marker exists, but it cannot have written anything.
-     */
+    /** A marker is never created again. Any key of the cluster shows that some node has seen it. */
     private boolean mayMark(ClusterMetadata view) {
         Tiering tiering = view.tiering().orElseThrow();
         return !remote.hasSeenMarker(tiering.owner())
                 && isRegistrar(view)
-                && copiesOf(view).noneMatch(tiering::isBelowOwner)
-                && tiering.garbage().entrySet().stream()
-                        .noneMatch(
-                                entry ->
-                                        entry.getValue() != Tiering.Garbage.ABANDONED
-                                                && tiering.isBelowOwner(entry.getKey()));
+                && tiering.keysWith(view.topics().values()).noneMatch(tiering::isBelowOwner);
     }
 
     /** A recovered cluster recognizes the store by the marker of the cluster that it replaces. */
     private CompletionStage<?> mark(ClusterMetadata view) {
         Tiering tiering = view.tiering().orElseThrow();
         return mayMark(view)
-                ? remote.mark(tiering, copiesOf(view).findFirst().map(key -> key.split("/", 2)[0]))
+                ? remote.mark(
+                        tiering,
+                        Tiering.copiesOf(view.topics().values())
+                                .findFirst()
+                                .map(copy -> copy.key().split("/", 2)[0]))
                 : CompletableFuture.completedStage(null);
     }
 
@@ -220,20 +214,5 @@ public final class StoreRegistration {
 
     private static String suffixOf(int nodeId) {
         return "-n" + nodeId;
-    }
-
-    private static Stream<String> keysOf(ClusterMetadata view) {
-        Tiering tiering = view.tiering().orElseThrow();
-        return Stream.concat(
-                Stream.concat(
-                        tiering.uploads().keySet().stream(), tiering.garbage().keySet().stream()),
-                copiesOf(view));
-    }
-
-    private static Stream<String> copiesOf(ClusterMetadata view) {
-        return view.topics().values().stream()
-                .flatMap(topic -> topic.segments().stream())
-                .flatMap(segment -> segment.remote().stream())
-                .map(RemoteCopy::key);
     }
 }

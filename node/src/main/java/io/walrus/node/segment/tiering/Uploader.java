@@ -67,7 +67,7 @@ final class Uploader {
     /** The running uploads, each with the memory for its buffers. */
     private final Map<StoredSegment, Reservation> running = new ConcurrentHashMap<>();
 
-    /** A partition that keeps its turn until there is memory for its upload. */
+    /** A partition that keeps its turn until the marker is seen and there is memory. */
     private Optional<String> chosen = Optional.empty();
 
     Uploader(TieringNode node, Uploads uploads, Transfers transfers) {
@@ -121,6 +121,10 @@ final class Uploader {
                 break;
             }
             chosen = chosen.or(turns::next);
+            if (chosen.isPresent() && !uploads.hasSeenMarker(node.view())) {
+                ticker().request();
+                break;
+            }
             if (chosen.isEmpty() || !takeTurn(chosen.get())) {
                 break;
             }

@@ -82,12 +82,13 @@ public final class Uploads {
      */
     CompletionStage<Boolean> run(
             StoredSegment segment, Function<String, CompletionStage<MetadataCommand>> write) {
-        if (!isRegistered(node.view())) {
+        ClusterMetadata view = node.view();
+        if (!isRegistered(view) || !hasSeenMarker(view)) {
             return CompletableFuture.completedStage(false);
         }
         long topicId = segment.topic().id();
         String key =
-                node.tiering().owner()
+                view.tiering().orElseThrow().owner()
                         + "/"
                         + topicId
                         + "/"
@@ -114,6 +115,11 @@ public final class Uploads {
                                         ? writeAndPublish(key, write)
                                         : CompletableFuture.completedStage(false))
                 .whenComplete((isPublished, failure) -> ended(key, failure));
+    }
+
+    /** Until then, a write would only fail and leave garbage. */
+    boolean hasSeenMarker(ClusterMetadata view) {
+        return node.store().remote().hasSeenMarker(view.tiering().orElseThrow().owner());
     }
 
     /** The pause that callers should observe before their next attempt. */

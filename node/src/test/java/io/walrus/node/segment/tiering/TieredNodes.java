@@ -107,6 +107,12 @@ final class TieredNodes implements AutoCloseable {
         apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.SAFEGUARDS));
         apply(new TieringCommand.UseObjectStore("objects", "own"));
         create(TOPIC);
+        probe();
+    }
+
+    /** Has all nodes look for the marker, as {@link StoreRegistration} does. */
+    void probe() {
+        stores.forEach(store -> store.remote().probe());
     }
 
     void register(int id, long boot) {

@@ -7,6 +7,7 @@ import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.remote.RemoteStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -46,6 +47,20 @@ final class UploaderTest {
                 .map(upload -> upload.segment().number())
                 .containsExactly(1, 1, 2, 3, 4, 5, 6);
         assertThat(nodes.keys()).hasSize(7).contains(nodes.copy(6).key());
+    }
+
+    @Test
+    void uploadWaitsForTheMarkerAndThenBeginsWithoutAPause() throws IOException {
+        nodes.apply(new TieringCommand.UseObjectStore("elsewhere", "new"));
+        nodes.seal(TOPIC);
+        nodes.runFor(20_000);
+        assertThat(nodes.begun()).isEmpty();
+
+        nodes.objects.create(RemoteStore.markerOf("new"), new byte[1]);
+        nodes.probe();
+        nodes.runFor(1_000);
+
+        assertNothingLeaked();
     }
 
     @Test
