@@ -321,6 +321,11 @@ public record SegmentMetadata(
                 : List.of(new Compacted.Part(number, 0));
     }
 
+    /** Returns the number of the segment's last part. */
+    public int lastNumber() {
+        return parts().get(parts().size() - 1).number();
+    }
+
     /** Returns the place of an offset in the stored segment. The end belongs to the last part. */
     public CursorPosition placeOf(long storedOffset) {
         if (compacted.isEmpty()) {

@@ -11,12 +11,13 @@ import java.util.stream.Stream;
  * The cluster's object store, and the keys in it that no segment names.
  *
  * <p>A key is recorded before its object is written, and forgotten after the object is deleted. In
- * between, it is exactly one of these: an upload, a segment's copy, or garbage.
+ * between, it is exactly one of these: an upload, a revoked upload, a segment's copy, or garbage.
  *
  * @param location a directory, or {@code s3://BUCKET/PREFIX}
  * @param owner the random name with which this cluster's keys begin. It writes no other key, so
  *     clusters can share a location
  * @param uploads the objects that are being written, by key
+ * @param revoked the uploads that can no longer be published, but whose nodes may still write
  * @param garbage the objects that may be deleted, by key
  * @param formerOwners the owners of the clusters from which this one was recovered
  * @param hasAdopted whether an operator has allowed this cluster to delete their objects too
@@ -25,6 +26,7 @@ public record Tiering(
         String location,
         String owner,
         SortedMap<String, Upload> uploads,
+        SortedMap<String, Upload> revoked,
         SortedMap<String, Garbage> garbage,
         List<String> formerOwners,
         boolean hasAdopted) {
@@ -48,6 +50,7 @@ public record Tiering(
         Objects.requireNonNull(location, "location");
         Objects.requireNonNull(owner, "owner");
         uploads = ClusterMetadata.shared(uploads);
+        revoked = ClusterMetadata.shared(revoked);
         garbage = ClusterMetadata.shared(garbage);
         formerOwners = List.copyOf(formerOwners);
     }
@@ -57,6 +60,7 @@ public record Tiering(
         return new Tiering(
                 location,
                 owner,
+                Collections.emptySortedMap(),
                 Collections.emptySortedMap(),
                 Collections.emptySortedMap(),
                 List.of(),
@@ -74,12 +78,18 @@ public record Tiering(
                 || (hasAdopted && formerOwners.stream().anyMatch(former -> isBelow(former, key)));
     }
 
+    /** Returns whether a key is an upload, a revoked one, or garbage. */
+    public boolean has(String key) {
+        return uploads.containsKey(key) || revoked.containsKey(key) || garbage.containsKey(key);
+    }
+
     /**
      * Returns the keys that the metadata names, given all its topics. Manifests name further ones.
      */
     public Stream<String> keysWith(Collection<TopicMetadata> topics) {
         return Stream.concat(
-                Stream.of(uploads.keySet(), garbage.keySet()).flatMap(Collection::stream),
+                Stream.of(uploads.keySet(), revoked.keySet(), garbage.keySet())
+                        .flatMap(Collection::stream),
                 copiesOf(topics).map(RemoteCopy::key));
     }
 
@@ -97,18 +107,19 @@ public record Tiering(
 
     /** Returns the state for a recovered cluster, which can publish none of the running uploads. */
     public Tiering inheritedBy(String newOwner, boolean adopts) {
-        Tiering ended = abandoned(uploads.keySet());
+        Tiering ended = abandoned(uploads.keySet()).abandoned(revoked.keySet());
         return new Tiering(
                 location,
                 newOwner,
                 ended.uploads,
+                ended.revoked,
                 ended.garbage,
                 Stream.concat(formerOwners.stream(), Stream.of(owner)).toList(),
                 adopts);
     }
 
     boolean mayWrite(String key) {
-        return isBelowOwner(key) && !uploads.containsKey(key) && !garbage.containsKey(key);
+        return isBelowOwner(key) && !has(key);
     }
 
     private static boolean isBelow(String owner, String key) {
@@ -118,31 +129,47 @@ public record Tiering(
     Tiering abandoned(Collection<String> keys) {
         Tiering next = this;
         for (String key : keys) {
-            if (uploads.containsKey(key)) {
+            if (uploads.containsKey(key) || revoked.containsKey(key)) {
                 next = next.withoutUpload(key).withGarbage(key, Garbage.ABANDONED);
             }
         }
         return next;
     }
 
+    Tiering withRevoked(String key) {
+        Upload upload = uploads.get(key);
+        return upload == null
+                ? this
+                : with(
+                        ClusterMetadata.without(uploads, key),
+                        ClusterMetadata.with(revoked, key, upload),
+                        garbage);
+    }
+
     Tiering withUpload(String key, Upload upload) {
-        return with(ClusterMetadata.with(uploads, key, upload), garbage);
+        return with(ClusterMetadata.with(uploads, key, upload), revoked, garbage);
     }
 
     Tiering withoutUpload(String key) {
-        return with(ClusterMetadata.without(uploads, key), garbage);
+        return with(
+                ClusterMetadata.without(uploads, key),
+                ClusterMetadata.without(revoked, key),
+                garbage);
     }
 
     Tiering withGarbage(String key, Garbage reason) {
-        return with(uploads, ClusterMetadata.with(garbage, key, reason));
+        return with(uploads, revoked, ClusterMetadata.with(garbage, key, reason));
     }
 
     Tiering withoutGarbage(String key) {
-        return with(uploads, ClusterMetadata.without(garbage, key));
+        return with(uploads, revoked, ClusterMetadata.without(garbage, key));
     }
 
     private Tiering with(
-            SortedMap<String, Upload> nextUploads, SortedMap<String, Garbage> nextGarbage) {
-        return new Tiering(location, owner, nextUploads, nextGarbage, formerOwners, hasAdopted);
+            SortedMap<String, Upload> nextUploads,
+            SortedMap<String, Upload> nextRevoked,
+            SortedMap<String, Garbage> nextGarbage) {
+        return new Tiering(
+                location, owner, nextUploads, nextRevoked, nextGarbage, formerOwners, hasAdopted);
     }
 }

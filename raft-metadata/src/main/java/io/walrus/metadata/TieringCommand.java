@@ -44,7 +44,10 @@ public sealed interface TieringCommand extends MetadataCommand {
         }
     }
 
-    /** Makes a verified upload the segment's copy. It is refused if the upload was abandoned. */
+    /**
+     * Makes a verified upload the segment's copy. It is refused if the upload was revoked or
+     * abandoned.
+     */
     record PublishUpload(SegmentId segment, RemoteCopy copy, SegmentSize size) implements OfCopy {
         public PublishUpload {
             Objects.requireNonNull(copy, "copy");
@@ -57,7 +60,20 @@ public sealed interface TieringCommand extends MetadataCommand {
         }
     }
 
-    /** Turns uploads into garbage. It ignores published keys, so it is safe after any outcome. */
+    /**
+     * Takes uploads from nodes that may still be writing, so that others can begin. The keys are
+     * not garbage yet, because a stalled write could follow their deletion.
+     */
+    record RevokeUploads(List<String> keys) implements TieringCommand {
+        public RevokeUploads {
+            keys = List.copyOf(keys);
+        }
+    }
+
+    /**
+     * Turns running or revoked uploads into garbage, once their nodes have stopped writing. It
+     * ignores published keys, so it is safe after any outcome.
+     */
     record AbandonUploads(List<String> keys) implements TieringCommand {
         public AbandonUploads {
             keys = List.copyOf(keys);

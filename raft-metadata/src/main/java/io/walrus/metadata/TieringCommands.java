@@ -30,6 +30,10 @@ final class TieringCommands {
         }
         if (command instanceof TieringCommand.AbandonUploads abandon) {
             tiering = tiering.abandoned(abandon.keys());
+        } else if (command instanceof TieringCommand.RevokeUploads revoke) {
+            for (String key : revoke.keys()) {
+                tiering = tiering.withRevoked(key);
+            }
         } else if (command instanceof TieringCommand.ForgetObjects forget) {
             for (String key : forget.keys()) {
                 if (tiering.owns(key)) {

@@ -12,6 +12,7 @@ import io.walrus.metadata.TieringCommand.ForgetObjects;
 import io.walrus.metadata.TieringCommand.MarkCopy;
 import io.walrus.metadata.TieringCommand.MarkManifestLost;
 import io.walrus.metadata.TieringCommand.Offload;
+import io.walrus.metadata.TieringCommand.RevokeUploads;
 import io.walrus.metadata.TieringCommand.UseObjectStore;
 import java.io.IOException;
 import java.util.List;
@@ -39,6 +40,16 @@ final class TieringCommandsTest {
 
         assertThat(state.tiering().garbage()).isEqualTo(Map.of("o/2", Garbage.ABANDONED));
         assertRefused(TieredState.publish(OTHER, "o/2"), state.begin(OTHER, "o/2"));
+    }
+
+    @Test
+    void revokedUploadIsNeitherPublishedNorForgotten() {
+        List<String> keys = List.of(KEY, "o/2");
+        state.apply(state.begin(OTHER, "o/2"), new RevokeUploads(keys), new ForgetObjects(keys));
+
+        assertRefused(TieredState.publish(OTHER, "o/2"), state.begin(OTHER, "o/2"));
+        assertThat(state.tiering().revoked()).containsOnlyKeys("o/2");
+        assertThat(state.tiering().inheritedBy("p", true).garbage()).containsOnlyKeys("o/2");
     }
 
     @Test
@@ -182,7 +193,9 @@ final class TieringCommandsTest {
                         TieredState.publish(OTHER, "p/3"),
                         new MarkCopy(OTHER, "p/3", true),
                         new MarkManifestLost(OTHER, "p/3"),
-                        state.begin(OTHER, "p/4")));
+                        state.begin(OTHER, "p/4"),
+                        new RevokeUploads(List.of("p/4")),
+                        state.begin(OTHER, "p/5")));
     }
 
     private void upload(SegmentId segment, String key) {

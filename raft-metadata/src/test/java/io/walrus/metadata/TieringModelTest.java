@@ -14,6 +14,7 @@ import io.walrus.metadata.TieringCommand.ForgetObjects;
 import io.walrus.metadata.TieringCommand.MarkCopy;
 import io.walrus.metadata.TieringCommand.Offload;
 import io.walrus.metadata.TieringCommand.PublishUpload;
+import io.walrus.metadata.TieringCommand.RevokeUploads;
 import io.walrus.metadata.TieringCommand.UseObjectStore;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -67,6 +68,7 @@ final class TieringModelTest {
 
             var known = new ArrayList<>(copies());
             known.addAll(state.tiering().uploads().keySet());
+            known.addAll(state.tiering().revoked().keySet());
             known.addAll(state.tiering().garbage().keySet());
             assertThat(known.stream().sorted().toList())
                     .as("after %s", command)
@@ -122,9 +124,11 @@ final class TieringModelTest {
             return new ForgetObjects(List.copyOf(written));
         }
         var upload = oneOf(List.copyOf(state.tiering().uploads().entrySet()));
-        return random.nextInt(4) == 0
-                ? new AbandonUploads(List.copyOf(written))
-                : TieredState.publish(upload.getValue().segment(), upload.getKey());
+        return switch (random.nextInt(8)) {
+            case 0, 1 -> new AbandonUploads(List.copyOf(written));
+            case 2 -> new RevokeUploads(List.copyOf(written));
+            default -> TieredState.publish(upload.getValue().segment(), upload.getKey());
+        };
     }
 
     private MetadataCommand rare(TopicMetadata topic, SegmentId id, int node, String fresh) {

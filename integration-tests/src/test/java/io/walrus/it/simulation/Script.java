@@ -161,11 +161,14 @@ final class Script {
     /** Replaces the topic with its state in the first snapshot of a backup. */
     void deleteAndRestore(Path dir) {
         clients.insist(new Command.Delete(TOPIC));
+        restore(dir, Map.of(TOPIC, TOPIC));
+    }
+
+    /** Restores some topics under the given names, or the whole cluster if there are none. */
+    void restore(Path dir, Map<String, String> names) {
         time.runFor(500);
         var backup = new BackupCommands(dir);
-        var restore =
-                BlockingClient.start(
-                        clients, link -> backup.restore(link, 1, Map.of(TOPIC, TOPIC)));
+        var restore = BlockingClient.start(clients, link -> backup.restore(link, 1, names));
         assertThat(clients.await(restore)).isEqualTo(new BackupCommands.Result(1, ""));
         time.runFor(500);
     }

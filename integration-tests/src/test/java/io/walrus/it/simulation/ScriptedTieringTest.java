@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What clients and operators see of a tiered topic when the store fails, or is shared. */
 final class ScriptedTieringTest {
@@ -119,8 +120,9 @@ final class ScriptedTieringTest {
                 });
     }
 
-    @Test
-    void writeThatFollowsTheDeletionOfItsKeyLeaksNothing() {
+    @ParameterizedTest
+    @ValueSource(strings = {"writes", "creates"})
+    void stalledWriterThatCrashesAfterALateRequestLeaksNothing(String verb) {
         TieredScript.run(
                 time,
                 tiered -> {
@@ -141,11 +143,20 @@ final class ScriptedTieringTest {
                             other -> tiered.cluster.network.cut(other.id, writer, true));
                     tiered.cluster.machines.forEach(
                             other -> tiered.cluster.network.cut(writer, other.id, true));
-                    tiered.checks.awaitSettled();
+                    tiered.checks.awaitUploads();
+                    tiered.checks.skipToDeletion();
+                    time.runFor(10_000);
+                    tiered.store.afterRequest =
+                            (node, request) -> {
+                                if (request.equals(verb + " " + key)) {
+                                    tiered.cluster.machine(writer).cutPower();
+                                }
+                            };
 
                     tiered.store.set(SimulatedStore.Condition.UP);
                     tiered.await("the late write", () -> tiered.store.keys().contains(key));
                     tiered.cluster.network.heal();
+                    tiered.cluster.machine(writer).start();
 
                     tiered.awaitOffloaded();
                     tiered.assertEveryNodeReadsAll();
@@ -213,6 +224,56 @@ final class ScriptedTieringTest {
 
                     tiered.checks.awaitSettled();
                     assertThat(tiered.store.keys()).allMatch(TieringChecks::isMarker);
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void piecesOfALostManifestAreDeletedOnlyByTheirOwner(boolean adopts) {
+        TieredScript.run(
+                time,
+                tiered -> {
+                    tiered.offload(16);
+                    tiered.awaitManifest();
+                    tiered.checks.awaitSettled();
+                    Set<String> former = tiered.checks.referenced();
+                    new LossFaults(tiered.script.clients)
+                            .recover(
+                                    tiered.script.replicas().get(0),
+                                    LossFaults.Joining.WITH,
+                                    adopts);
+                    tiered.offload(16);
+                    time.runFor(20_000);
+
+                    tiered.deleteTopicAndLoseManifests();
+                    tiered.checks.awaitSettled();
+
+                    assertThat(tiered.store.keys())
+                            .filteredOn(former::contains)
+                            .hasSize(adopts ? 0 : former.size());
+                });
+    }
+
+    @Test
+    void lostManifestSparesARestoredTopicWithTheSameId(@TempDir Path dir) {
+        TieredScript.run(
+                time,
+                tiered -> {
+                    tiered.fill(16);
+                    tiered.script.backUp(dir);
+                    tiered.offload(0);
+                    String lost = tiered.awaitManifest();
+                    long id = tiered.script.topic().id();
+                    tiered.deleteTopicAndLoseManifests();
+
+                    tiered.script.restore(dir, Map.of());
+                    tiered.offload(0);
+                    tiered.awaitManifest();
+                    assertThat(tiered.script.topic().id()).isEqualTo(id);
+                    assertThat(tiered.store.keys()).containsAll(tiered.checks.piecesOf(lost));
+
+                    tiered.checks.awaitSettled();
+                    tiered.assertEveryNodeReadsAll();
                 });
     }
 

@@ -106,10 +106,6 @@ final class SimulatedStore {
         return !everDamaged.isEmpty();
     }
 
-    boolean isDamaged(String key) {
-        return damage.containsKey(key);
-    }
-
     boolean wasDamaged(String key) {
         return everDamaged.contains(key);
     }

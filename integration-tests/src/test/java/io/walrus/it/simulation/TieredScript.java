@@ -8,6 +8,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.storage.packed.PackOptions;
+import io.walrus.node.storage.remote.ObjectKey;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Reply;
@@ -125,10 +126,7 @@ final class TieredScript {
     SegmentMetadata losePiece() {
         String piece = checks.piecesOf(awaitManifest()).get(1);
         store.lose(piece);
-        int number =
-                Integer.parseInt(
-                        piece.substring(piece.lastIndexOf('/') + 1, piece.lastIndexOf('-')));
-        return awaitMissing(number, piece);
+        return awaitMissing(ObjectKey.parse(piece).orElseThrow().first(), piece);
     }
 
     SegmentMetadata awaitMissing(int number, String key) {
@@ -158,6 +156,11 @@ final class TieredScript {
         new Convergence(cluster).await();
         time.runFor(Consensus.HEARTBEAT_MILLIS);
         cluster.machines.forEach(machine -> assertThat(script.read(machine)).isEqualTo(written));
+    }
+
+    void deleteTopicAndLoseManifests() {
+        script.clients.insist(new Command.Delete(Script.TOPIC));
+        checks.loseExpiredManifests();
     }
 
     void deleteTopic() {

@@ -157,9 +157,14 @@ final class TieredTopics {
 
     /** Has the garbage deleted, at first under faults. This moves the clocks, so it comes last. */
     void check() {
+        if (time.chance(0.5)) {
+            // Few manifests expire during a run.
+            clients.insist(new Command.Delete(history));
+            checks.loseExpiredManifests();
+        }
         store.set(SimulatedStore.Condition.FLAKY);
         checks.skipToDeletion();
-        heal();
+        store.set(SimulatedStore.Condition.UP);
         checks.awaitSettled();
     }
 }

@@ -39,9 +39,6 @@ final class TieringChecks {
     private final Set<String> written = new HashSet<>();
     private final Set<String> deletable = new HashSet<>();
 
-    /** The pieces of manifests that expired while they were unreadable. No node can find them. */
-    private final Set<String> unlisted = new HashSet<>();
-
     private final Map<String, List<String>> manifests = new HashMap<>();
     private ClusterMetadata checked = ClusterMetadata.EMPTY;
 
@@ -68,7 +65,7 @@ final class TieringChecks {
                 time.random());
     }
 
-    /** The keys of segments have the form {@code OWNER/TOPICID/NAME}. */
+    /** The keys of segments have the form {@code OWNER/TOPICID/GROUP/NAME}. */
     static boolean isMarker(String key) {
         return key.indexOf('/') == key.lastIndexOf('/');
     }
@@ -133,9 +130,6 @@ final class TieringChecks {
         if (!owns(key) || !deletable.contains(key) || referenced().contains(key)) {
             time.fail("OnlyGarbageIsDeleted: %s is not garbage of this cluster".formatted(key));
         }
-        if (store.isDamaged(key)) {
-            unlisted.addAll(manifests.getOrDefault(key, List.of()));
-        }
     }
 
     /** Runs a cluster without faults or clients until it has uploaded every segment, or fails. */
@@ -160,6 +154,14 @@ final class TieringChecks {
             skipToDeletion();
             awaitUploads();
         }
+    }
+
+    /** Loses the manifests whose pieces await deletion. */
+    void loseExpiredManifests() {
+        cluster.consensus.state().tiering().stream()
+                .flatMap(tiering -> tiering.garbage().entrySet().stream())
+                .filter(one -> one.getValue() == Tiering.Garbage.EXPIRED_WITH_PIECES)
+                .forEach(one -> store.lose(one.getKey()));
     }
 
     /** Passes the time for which garbage is kept, without simulating its heartbeats. */
@@ -190,9 +192,12 @@ final class TieringChecks {
 
     private Optional<String> leak() {
         Set<String> leaked = store.keys();
-        leaked.addAll(cluster.consensus.state().tiering().orElseThrow().garbage().keySet());
-        leaked.removeIf(key -> !owns(key) || isMarker(key) || unlisted.contains(key));
+        cluster.consensus.state().tiering().orElseThrow().keysWith(List.of()).forEach(leaked::add);
+        leaked.removeIf(key -> !owns(key) || isMarker(key));
         leaked.removeAll(referenced());
+        // A manifest stays for as long as it lists objects that the cluster has not adopted.
+        leaked.removeIf(
+                key -> !manifests.getOrDefault(key, List.of()).stream().allMatch(this::owns));
         return leaked.isEmpty()
                 ? Optional.empty()
                 : Optional.of("no node deletes and forgets " + leaked);
@@ -218,8 +223,7 @@ final class TieringChecks {
                 manifest,
                 key ->
                         store.stored(key).flatMap(Manifest::decode).stream()
-                                .flatMap(decoded -> decoded.pieces().stream())
-                                .map(piece -> piece.copy().key())
+                                .flatMap(decoded -> decoded.keys().stream())
                                 .toList());
     }
 

@@ -120,6 +120,7 @@ final class TypeNames {
         @JsonSubTypes.Type(
                 value = TieringCommand.MarkManifestLost.class,
                 name = "mark-manifest-lost"),
+        @JsonSubTypes.Type(value = TieringCommand.RevokeUploads.class, name = "revoke-uploads"),
         @JsonSubTypes.Type(value = TieringCommand.ForgetObjects.class, name = "forget-objects"),
         @JsonSubTypes.Type(value = SetKafkaAddress.class, name = "set-kafka-address"),
         @JsonSubTypes.Type(value = SetListeners.class, name = "set-listeners"),

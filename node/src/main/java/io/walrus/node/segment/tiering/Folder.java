@@ -236,11 +236,13 @@ final class Folder {
     private CompletionStage<Void> publish(
             TopicMetadata topic, List<SegmentMetadata> run, Map<Integer, Manifest> folded) {
         StoredSegment first = StoredSegment.of(topic, run.get(0).number());
+        int last = run.get(run.size() - 1).lastNumber();
         return node.call(unused -> Manifest.of(topic, run, folded).encode())
                 .thenCompose(
                         bytes ->
                                 uploads.put(
                                         first,
+                                        last,
                                         bytes,
                                         key -> Fold.of(topic, run, key, bytes.length)))
                 .thenAccept(

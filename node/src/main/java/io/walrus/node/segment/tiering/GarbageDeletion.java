@@ -4,7 +4,6 @@ import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stages;
@@ -22,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes the objects that the metadata lists as garbage and that the cluster owns, and then has
- * their keys forgotten. It never lists the store. The first live node does this, and the others
- * join in only if that one makes no progress.
+ * their keys forgotten. The first live node does this, and the others join in only if that one
+ * makes no progress.
  *
  * <p>Any thread may call; nothing blocks. Only the rounds use the fields that are not thread-safe.
  */
@@ -35,7 +34,6 @@ public final class GarbageDeletion {
     /** Longer than any request to write an object can be in flight. */
     public static final long ABANDONED_MILLIS = 600_000;
 
-    private static final System.Logger LOG = System.getLogger(GarbageDeletion.class.getName());
     private static final long TAKEOVER_MILLIS = 600_000;
     private static final long POLL_MILLIS = 5_000;
     private static final int BATCH_KEYS_MAX = 256;
@@ -152,12 +150,12 @@ public final class GarbageDeletion {
         dueMillis.put(key, node.monotonicMillis());
         CompletionStage<List<String>> pieces =
                 tiering.garbage().get(key) == Tiering.Garbage.EXPIRED_WITH_PIECES
-                        ? piecesOf(key, true)
+                        ? ExpiredPieces.of(node, key)
                         : CompletableFuture.completedStage(List.of());
         return pieces.thenCompose(listed -> deleteWithPieces(key, listed, deleted));
     }
 
-    /** The manifest goes last, because nothing else names its pieces. */
+    /** The manifest goes last, so that a retry need not search for its pieces. */
     private CompletionStage<Void> deleteWithPieces(
             String key, List<String> pieces, List<String> deleted) {
         Tiering tiering = node.tiering();
@@ -168,29 +166,6 @@ public final class GarbageDeletion {
         return foreign.isPresent()
                 ? owned.thenRun(() -> foreignPieces.put(key, foreign.get()))
                 : owned.thenCompose(done -> node.delete(key)).thenRun(() -> deleted.add(key));
-    }
-
-    private CompletionStage<List<String>> piecesOf(String key, boolean mayReadAgain) {
-        return node.read(key, 0, Integer.MAX_VALUE)
-                .thenCompose(bytes -> piecesIn(key, bytes, mayReadAgain));
-    }
-
-    /** An absent manifest was deleted by an earlier attempt, after its pieces. */
-    private CompletionStage<List<String>> piecesIn(String key, byte[] bytes, boolean mayReadAgain) {
-        Optional<Manifest> manifest = Manifest.decode(bytes).filter(one -> one.belongsAt(key));
-        if (manifest.isEmpty() && bytes.length > 0) {
-            if (mayReadAgain) {
-                return piecesOf(key, false);
-            }
-            LOG.log(
-                    System.Logger.Level.WARNING,
-                    "the expired manifest {0} is damaged, so the objects that it listed remain in the object store",
-                    key);
-        }
-        return CompletableFuture.completedStage(
-                manifest.map(Manifest::pieces).orElse(List.of()).stream()
-                        .map(piece -> piece.copy().key())
-                        .toList());
     }
 
     private CompletionStage<Void> forget(List<String> deleted) {

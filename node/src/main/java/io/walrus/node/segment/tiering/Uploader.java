@@ -220,7 +220,10 @@ final class Uploader {
         }
         running.put(segment, memory);
         Stages.onComplete(
-                uploads.run(segment, key -> transfers.write(topic, segment.number(), key)),
+                uploads.run(
+                        segment,
+                        segment.number(),
+                        key -> transfers.write(topic, segment.number(), key)),
                 (isPublished, failure) -> {
                     memory.close();
                     ended(candidate, failure == null && isPublished, failure);

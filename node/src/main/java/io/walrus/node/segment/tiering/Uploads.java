@@ -10,8 +10,8 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.remote.ObjectKey;
 import io.walrus.node.task.SerialTask;
-import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * Creates objects so that no failure leaks one or deletes a published one. It records a key, has
  * the object written and verified, and publishes it. Any other outcome ends in {@code
  * AbandonUploads}, which ignores a key that was published after all.
+ *
+ * <p>A key is abandoned only by its writer, or after that has restarted or left the cluster, so the
+ * deletion follows the last write. Until then, other nodes can only revoke it.
  *
  * <p>Any thread may call; nothing blocks.
  */
@@ -67,34 +71,36 @@ public final class Uploads {
 
     /** Like {@link #run}, for an object that is in memory. */
     public CompletionStage<Boolean> put(
-            StoredSegment segment, byte[] bytes, Function<String, MetadataCommand> publication) {
+            StoredSegment segment,
+            int last,
+            byte[] bytes,
+            Function<String, MetadataCommand> publication) {
         return run(
                 segment,
+                last,
                 key -> writeAndVerify(key, bytes).thenApply(verified -> publication.apply(key)));
     }
 
     /**
      * Makes one attempt. After a failure, the object may have been published all the same.
      *
+     * @param last the number of the last segment that a manifest lists, or else that of the segment
      * @param write writes and verifies the object of a key, and returns the command that publishes
      *     it. That command must be refused unless the key is still an upload
      * @return false if the upload may not begin, for example because the segment has another one
      */
     CompletionStage<Boolean> run(
-            StoredSegment segment, Function<String, CompletionStage<MetadataCommand>> write) {
+            StoredSegment segment,
+            int last,
+            Function<String, CompletionStage<MetadataCommand>> write) {
         ClusterMetadata view = node.view();
         if (!isRegistered(view) || !hasSeenMarker(view)) {
             return CompletableFuture.completedStage(false);
         }
         long topicId = segment.topic().id();
-        String key =
-                view.tiering().orElseThrow().owner()
-                        + "/"
-                        + topicId
-                        + "/"
-                        + segment.number()
-                        + "-"
-                        + node.store().remote().randomName();
+        String owner = view.tiering().orElseThrow().owner();
+        String random = node.store().remote().randomName();
+        String key = new ObjectKey(owner, topicId, segment.number(), last, random).toString();
         var upload =
                 new Tiering.Upload(
                         node.self().nodeId(),
@@ -132,7 +138,7 @@ public final class Uploads {
     }
 
     void onChange(Tiering tiering) {
-        if (!tiering.uploads().isEmpty()) {
+        if (!tiering.uploads().isEmpty() || !tiering.revoked().isEmpty()) {
             ticker.request();
         }
     }
@@ -178,62 +184,12 @@ public final class Uploads {
             String key, Function<String, CompletionStage<MetadataCommand>> write) {
         return CompletableFuture.completedStage(key)
                 .thenCompose(write)
-                .thenCompose(publication -> requireRecorded(key).thenApply(recorded -> publication))
-                .exceptionallyCompose(
-                        failure ->
-                                cleanUp(key)
-                                        .thenCompose(
-                                                done -> CompletableFuture.failedStage(failure)))
                 .thenCompose(
                         publication -> {
                             pause.succeeded();
                             return node.apply(publication);
                         })
                 .thenApply(published -> true);
-    }
-
-    /** If the key is still an upload after the write, any deletion also comes after the write. */
-    private CompletionStage<Void> requireRecorded(String key) {
-        return Refusals.caughtUp(node.metadata())
-                .thenRun(
-                        () -> {
-                            if (!isRecorded(key)) {
-                                throw Reason.CHANGED.refusal("another node has abandoned " + key);
-                            }
-                        });
-    }
-
-    /**
-     * If another node has abandoned a key while its writer was stalled, the write may have come
-     * after the deletion. The writer therefore deletes it too, now and when no request can be in
-     * flight. That is safe only because it has never proposed to publish the key.
-     */
-    private CompletionStage<Void> cleanUp(String key) {
-        return Stages.repeat(
-                () -> node.metadata().catchUp().thenCompose(isCurrent -> cleanUp(key, isCurrent)));
-    }
-
-    /** Returns whether to ask again. */
-    private CompletionStage<Boolean> cleanUp(String key, boolean isViewCurrent) {
-        if (!isRecorded(key)) {
-            deleteLate(key);
-            node.scheduler().schedule(GarbageDeletion.ABANDONED_MILLIS, () -> deleteLate(key));
-        } else if (!isViewCurrent) {
-            return node.scheduler().delay(POLL_MILLIS).thenApply(over -> true);
-        }
-        return CompletableFuture.completedStage(false);
-    }
-
-    private void deleteLate(String key) {
-        if (node.tiering().owns(key)) {
-            Stages.onComplete(
-                    node.delete(key),
-                    deleted -> {},
-                    failure ->
-                            node.scheduler()
-                                    .schedule(
-                                            GarbageDeletion.EXPIRED_MILLIS, () -> deleteLate(key)));
-        }
     }
 
     private void ended(String key, @Nullable Throwable failure) {
@@ -251,37 +207,56 @@ public final class Uploads {
 
     private CompletionStage<?> abandon() {
         ClusterMetadata view = node.view();
-        Map<String, Tiering.Upload> recorded =
-                view.tiering().isPresent() ? view.tiering().get().uploads() : Map.of();
-        seenMillis.keySet().retainAll(recorded.keySet());
-        var keys = new ArrayList<String>();
+        Tiering tiering = view.tiering().orElse(null);
+        if (tiering == null) {
+            return CompletableFuture.completedStage(null);
+        }
+        seenMillis.keySet().retainAll(tiering.uploads().keySet());
+        var recorded = new TreeMap<>(tiering.uploads());
+        recorded.putAll(tiering.revoked());
+        var ended = new ArrayList<String>();
+        var overdue = new ArrayList<String>();
         recorded.forEach(
                 (key, upload) -> {
                     if (shouldAbandon(view, key, upload)) {
-                        keys.add(key);
+                        ended.add(key);
+                    } else if (tiering.uploads().containsKey(key)
+                            && shouldRevoke(view, key, upload)) {
+                        overdue.add(key);
                     }
                 });
         if (!recorded.isEmpty()) {
             ticker.requestAfter(POLL_MILLIS);
         }
+        return propose(ended, TieringCommand.AbandonUploads::new)
+                .thenCompose(outcome -> propose(overdue, TieringCommand.RevokeUploads::new));
+    }
+
+    private CompletionStage<?> propose(
+            List<String> keys, Function<List<String>, MetadataCommand> command) {
         return keys.isEmpty()
                 ? CompletableFuture.completedStage(null)
-                : node.metadata().propose(new TieringCommand.AbandonUploads(keys));
+                : node.metadata().propose(command.apply(keys));
     }
 
     private boolean shouldAbandon(ClusterMetadata view, String key, Tiering.Upload upload) {
+        if (upload.nodeId() == node.self().nodeId() && isRegistered(view)) {
+            return !running.contains(key);
+        }
+        return node.isFirstLive()
+                && view.node(upload.nodeId())
+                        .filter(member -> member.boot() == upload.boot())
+                        .isEmpty();
+    }
+
+    private boolean shouldRevoke(ClusterMetadata view, String key, Tiering.Upload upload) {
         long now = node.monotonicMillis();
         long ageMillis = now - seenMillis.computeIfAbsent(key, first -> now);
-        boolean isOwn = upload.nodeId() == node.self().nodeId() && isRegistered(view);
-        return (isOwn && !running.contains(key))
-                || (node.isFirstLive() && ageMillis >= patienceMillis(view, upload));
+        return node.isFirstLive() && ageMillis >= patienceMillis(view, upload);
     }
 
     private long patienceMillis(ClusterMetadata view, Tiering.Upload upload) {
         int writer = upload.nodeId();
-        if (view.node(writer).filter(member -> member.boot() == upload.boot()).isEmpty()) {
-            return 0;
-        }
         Set<Integer> live = node.liveNodes().get();
         Optional<SegmentMetadata> local =
                 view.segment(upload.segment()).filter(row -> !row.isOffloaded());
@@ -296,10 +271,6 @@ public final class Uploads {
             return STUCK_MILLIS + bytes / STUCK_BYTES_PER_MILLI;
         }
         return DOWN_MILLIS + (view.isDraining(writer) ? bytes / DRAINING_BYTES_PER_MILLI : 0);
-    }
-
-    private boolean isRecorded(String key) {
-        return node.tiering().uploads().containsKey(key);
     }
 
     private boolean isRegistered(ClusterMetadata view) {

@@ -91,16 +91,8 @@ public record Manifest(List<Piece> pieces) {
                         == segment.remote().orElseThrow().bytes();
     }
 
-    /**
-     * Like {@link #describes}, for a removed segment. The keys of a manifest and of its first piece
-     * have the form {@code OWNER/TOPICID/NUMBER-RANDOM}, with the same topic and number.
-     */
-    public boolean belongsAt(String key) {
-        return !pieces.isEmpty() && segmentIn(pieces.get(0).copy().key()).equals(segmentIn(key));
-    }
-
-    private static String segmentIn(String key) {
-        return key.substring(key.indexOf('/') + 1).split("-", 2)[0];
+    public List<String> keys() {
+        return pieces.stream().map(piece -> piece.copy().key()).toList();
     }
 
     /** Returns the command that gives each piece a segment of its own. */

@@ -13,6 +13,7 @@ import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.remote.Manifest;
+import io.walrus.node.storage.remote.ObjectKey;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class GarbageDeletionTest {
 
@@ -61,7 +64,8 @@ final class GarbageDeletionTest {
 
     @Test
     void anotherNodeFinishesTheDeletionOfAManifest() throws IOException {
-        expireManifestOf("own/a", "own/b");
+        String second = keyOf("own", 2);
+        expireManifestOf(second, keyOf("own", 3));
         nodes.fault =
                 (node, request) -> {
                     if (node == 1 && nodes.keys().size() < 3) {
@@ -69,7 +73,7 @@ final class GarbageDeletionTest {
                     }
                 };
         nodes.runFor(100_000);
-        assertThat(nodes.keys()).hasSize(2).doesNotContain("own/a");
+        assertThat(nodes.keys()).hasSize(2).doesNotContain(second);
 
         nodes.runFor(600_000);
         assertThat(nodes.keys()).isEmpty();
@@ -78,13 +82,40 @@ final class GarbageDeletionTest {
 
     @Test
     void foreignPieceKeepsItsManifestWithoutFurtherWork() throws IOException {
-        expireManifestOf("other/a", "own/b");
+        String foreign = keyOf("other", 2);
+        expireManifestOf(foreign, keyOf("own", 3));
         nodes.runFor(1_000_000);
         nodes.sweep();
 
         assertThat(nodes.keys())
-                .containsExactly("other/a", nodes.tiering().garbage().keySet().iterator().next());
+                .containsExactly(foreign, nodes.tiering().garbage().keySet().iterator().next());
         assertThat(nodes.hasTimers()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void unreadableManifestExpiresOnlyTheObjectsOfItsSegments(boolean isLost) throws IOException {
+        List<String> others = List.of(keyOf("other", 2), keyOf("own", 2) + ".bak", keyOf("own", 3));
+        for (String key : others) {
+            nodes.objects.create(key, new byte[1]);
+        }
+        expireManifestOf(keyOf("own", 2));
+        String manifest = nodes.tiering().garbage().firstKey();
+        if (isLost) {
+            nodes.objects.delete(manifest);
+        } else {
+            nodes.objects.replace(manifest, new byte[9]);
+        }
+
+        nodes.runFor(100_000);
+
+        assertThat(nodes.keys()).isEqualTo(others);
+        assertThat(nodes.tiering().garbage()).isEmpty();
+    }
+
+    private String keyOf(String owner, int number) {
+        return new ObjectKey(owner, nodes.topic(TOPIC).id(), number, number, "0".repeat(16))
+                .toString();
     }
 
     /** Folds a segment into a manifest that also lists these keys, and deletes its topic. */
@@ -108,6 +139,7 @@ final class GarbageDeletionTest {
                 nodes.uploads()
                         .put(
                                 segment,
+                                pieces.size(),
                                 bytes,
                                 key ->
                                         FoldCommand.Fold.of(

@@ -62,6 +62,7 @@ final class TieredNodes implements AutoCloseable {
 
     static final String TOPIC = "orders";
     static final long START_MILLIS = 1_700_000_000_000L;
+    private static final long REQUEST_MILLIS = 10;
 
     /** Runs before each request of a node: a read, a commit or a deletion. */
     interface Fault {
@@ -95,7 +96,7 @@ final class TieredNodes implements AutoCloseable {
     }
 
     TieredNodes(Path dir, int count, OldSegments old) throws IOException {
-        timers.advance(START_MILLIS);
+        timers.advance(START_MILLIS - REQUEST_MILLIS);
         objects = new DirectoryStore(dir.resolve("objects"));
         objects.create(RemoteStore.markerOf("own"), new byte[1]);
         apply(new MetadataCommand.FoundCluster("cluster", 1, 1));
@@ -113,6 +114,7 @@ final class TieredNodes implements AutoCloseable {
     /** Has all nodes look for the marker, as {@link StoreRegistration} does. */
     void probe() {
         stores.forEach(store -> store.remote().probe());
+        timers.advance(REQUEST_MILLIS);
     }
 
     void register(int id, long boot) {
@@ -168,7 +170,7 @@ final class TieredNodes implements AutoCloseable {
 
     private void send(int id, Runnable task) {
         timers.schedule(
-                10,
+                REQUEST_MILLIS,
                 () -> {
                     if (stalled.contains(id)) {
                         send(id, task);

@@ -10,7 +10,6 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.remote.RemoteStore;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -181,24 +180,25 @@ final class UploaderTest {
     }
 
     @Test
-    void writeThatLandsAfterItsDeletionDoesNotLeak() throws IOException {
-        nodes.fault =
-                (node, request) -> {
-                    List<String> keys = List.copyOf(nodes.tiering().uploads().keySet());
-                    nodes.metadata.applyUnseen(new TieringCommand.AbandonUploads(keys));
-                    nodes.metadata.applyUnseen(new TieringCommand.ForgetObjects(keys));
-                    nodes.fault = (any, later) -> {};
-                };
+    void keyOfAStalledWriterIsKeptUntilThatHasFinished() throws IOException {
+        nodes.stalled.add(1);
         nodes.seal(TOPIC);
-        nodes.runFor(30_000);
+        nodes.runFor(1_000);
+        nodes.live.remove(1);
+        nodes.runFor(2 * GarbageDeletion.ABANDONED_MILLIS);
+        assertThat(nodes.tiering().revoked()).hasSize(1);
+        assertThat(nodes.requests).doesNotContain("delete");
 
-        assertThat(nodes.begun()).hasSize(2);
+        nodes.stalled.clear();
+        nodes.runFor(GarbageDeletion.ABANDONED_MILLIS + 30_000);
+
         assertNothingLeaked();
     }
 
     private void assertNothingLeaked() throws IOException {
         assertThat(nodes.keys()).containsExactly(nodes.copy(1).key());
         assertThat(nodes.tiering().uploads()).isEmpty();
+        assertThat(nodes.tiering().revoked()).isEmpty();
         assertThat(nodes.tiering().garbage()).isEmpty();
     }
 
