@@ -130,7 +130,10 @@ public sealed interface Command extends Request {
      *       records} and {@code tombstones} of each, if there are any. {@code sealed_segments} then
      *       counts offsets, and still lists the merged segments that places refer to.
      *   <li>{@code merged_segments}: For each run of old segments that is stored as one, the number
-     *       of the last by that of the first. The other keys still list each of them.
+     *       of the last by that of the first. The other keys still list each of them. For a run
+     *       that is folded in the object store, only {@code sealed_segments} does. It has just the
+     *       total, under the first number, if such a run is more than 100,000 segments back and
+     *       holds neither the start nor a cursor.
      *   <li>{@code current_segment}, {@code leader_node}: The open segment and its leader.
      *   <li>{@code open_segment_entries}: The number of entries in the open segment. Only its
      *       leader reports this.

@@ -15,7 +15,8 @@ import java.util.OptionalLong;
  * @param openSegmentEntries empty unless the node that answers leads the open segment
  * @param sealedSegments the number of offsets in each sealed segment
  * @param mergedSegments for each run of old segments that is stored as one, the number of the last
- *     by that of the first. The other maps still list each of them
+ *     by that of the first. The other maps still list each of them, unless the run is folded; see
+ *     {@link io.walrus.protocol.Command.State}
  * @param hasMarkers whether the partition has had transactions
  * @param sealingSegments the leader of each segment that is still being sealed
  * @param missingSegments the segments that no member holds, including those that were given up

@@ -144,6 +144,12 @@ public final class PlaceParser {
 
     /** The topic offset of the place in one partition, whose STATE is given. */
     public long offsetIn(WalrusClient client, String topic, TopicState state) {
+        if (named != null && named.offset() > 0 && isAbridged(state, named.segment())) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "cannot check the place %s of %s, because its segment is too old; use %d:0, a time or offset:N"
+                            .formatted(named, topic, named.segment()));
+        }
         Long count = named == null ? null : state.sealedSegments().get(named.segment());
         if (count != null && named.offset() > count) {
             // The topic offset of such a place would be in a later segment.
@@ -158,5 +164,12 @@ public final class PlaceParser {
         return Place.FIRST.equals(named)
                 ? 0
                 : ServerConnection.await(client.topicOffset(topic, in(client, topic)));
+    }
+
+    /** Returns whether STATE has only the total count of a run that includes the segment. */
+    private static boolean isAbridged(TopicState state, int segment) {
+        return state.mergedSegments().entrySet().stream()
+                .filter(run -> run.getKey() <= segment && segment <= run.getValue())
+                .anyMatch(run -> !state.sealedSegments().containsKey(run.getValue()));
     }
 }

@@ -1,6 +1,7 @@
 package io.walrus.node.observe.report;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.SegmentState;
@@ -15,29 +16,26 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.OptionalLong;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Builds the reply to STATE from the metadata of one partition. */
 record StateReport(ClusterMetadata view, TopicMetadata topic) {
 
+    /** Of a folded run that is further back than this many segments, only the total is listed. */
+    static final int COUNTED_SEGMENTS_MAX = 100_000;
+
     /** The name is the one that the client asked for, which may stand for the whole topic. */
     TopicState build(String name, NodeReports.OpenCounts counts, NodeStatus status) {
-        // An operator gives a lost segment up as a whole, so it is listed as it is stored.
-        Predicate<SegmentMetadata> isSplit = one -> one.isMergeOnly() && !one.isLost(view);
-        Map<Integer, Integer> merged =
-                bySegment(isSplit, one -> one.number() + one.parts().size() - 1);
-        return new StateReport(view, topic.unmerged(isSplit))
-                .build(name, counts, status, merged, this);
+        TopicMetadata listed = topic.unmerged(one -> isRun(one) && !isFolded(one));
+        return new StateReport(view, listed).build(name, counts, status, this);
     }
 
     private TopicState build(
-            String name,
-            NodeReports.OpenCounts counts,
-            NodeStatus status,
-            Map<Integer, Integer> merged,
-            StateReport stored) {
+            String name, NodeReports.OpenCounts counts, NodeStatus status, StateReport stored) {
         var live = new LiveReplicas(view, status);
         String compaction = TopicSettings.awaitsOptIn(topic.settings()) ? "awaits_opt_in" : "on";
         return new TopicState(
@@ -50,8 +48,9 @@ record StateReport(ClusterMetadata view, TopicMetadata topic) {
                         .map(open -> counts.of(topic, open))
                         .orElse(OptionalLong.empty()),
                 sealedCounts(),
-                bySegment(one -> one.compacted().isPresent(), StateReport::compacted),
-                merged,
+                bySegment(
+                        one -> one.compacted().isPresent() && !isRun(one), StateReport::compacted),
+                stored.bySegment(this::isRun, SegmentMetadata::lastNumber),
                 topic.transactions().isPresent(),
                 topic.segmentLeaders(),
                 bySegment(one -> true, one -> one.state().name().toLowerCase(Locale.ROOT)),
@@ -106,10 +105,40 @@ record StateReport(ClusterMetadata view, TopicMetadata topic) {
     /** Clients compute with places, which still refer to the segments before any merge. */
     private Map<Integer, Long> sealedCounts() {
         var counts = new LinkedHashMap<Integer, Long>();
-        for (SegmentPart part : topic.partsBetween(1, Integer.MAX_VALUE)) {
-            part.count().ifPresent(count -> counts.put(part.number(), count));
+        NavigableSet<Integer> inUse = segmentsInUse();
+        for (SegmentMetadata row : topic.segments()) {
+            if (isAbridged(row, inUse)) {
+                counts.put(row.number(), row.count().orElseThrow());
+                continue;
+            }
+            for (SegmentPart part : topic.partsBetween(row.number(), row.lastNumber() + 1)) {
+                part.count().ifPresent(count -> counts.put(part.number(), count));
+            }
         }
         return counts;
+    }
+
+    /** Clients need the exact counts around these segments to compute sizes and lags. */
+    private NavigableSet<Integer> segmentsInUse() {
+        var numbers = new TreeSet<>(List.of(topic.beginning().segment(), topic.cursor().segment()));
+        topic.namedCursors().values().forEach(place -> numbers.add(place.segment()));
+        return numbers;
+    }
+
+    private boolean isAbridged(SegmentMetadata row, NavigableSet<Integer> inUse) {
+        return isFolded(row)
+                && isRun(row)
+                && row.lastNumber() < topic.lastSegment().number() - COUNTED_SEGMENTS_MAX
+                && inUse.subSet(row.number(), row.lastNumber() + 1).isEmpty();
+    }
+
+    /** An operator gives a lost segment up as a whole, so it is listed as it is stored. */
+    private boolean isRun(SegmentMetadata row) {
+        return row.isMergeOnly() && !row.isLost(view);
+    }
+
+    private static boolean isFolded(SegmentMetadata row) {
+        return row.remote().filter(RemoteCopy::isManifest).isPresent();
     }
 
     private Map<Integer, Long> removedCounts() {
