@@ -324,8 +324,11 @@ final class BlockStore implements AutoCloseable {
             location.retire(PACKS, lastPack);
         }
         // Unused files go first, because the disk may be full.
-        for (String file : unused) {
-            location.delete(file);
+        try (var progress = Progress.ofFiles(streams, "delete", unused.size())) {
+            for (String file : unused) {
+                location.delete(file);
+                progress.step(1);
+            }
         }
         used.keySet().retainAll(sparse.keySet());
         long entries =
@@ -333,7 +336,7 @@ final class BlockStore implements AutoCloseable {
                         .flatMap(copies -> copies.values().stream())
                         .mapToLong(BackupBlock::entriesIn)
                         .sum();
-        try (var progress = Progress.ofEntries(streams, "prune", entries)) {
+        try (var progress = Progress.ofEntries(streams, "rewrite", entries)) {
             for (var file : sparse.entrySet()) {
                 if (rewrite(
                         file.getKey(), Objects.requireNonNull(used.get(file.getKey())), progress)) {
