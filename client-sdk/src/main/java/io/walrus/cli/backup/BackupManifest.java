@@ -103,6 +103,11 @@ record BackupManifest(
             return Partition.of(name()).topic();
         }
 
+        /** The configured number of replicas, or 0 for the cluster's default. */
+        int replicas() {
+            return snapshot.getJsonObject("settings").getInteger("replicas");
+        }
+
         boolean isSameAs(Part other) {
             return id() == other.id() && name().equals(other.name());
         }
@@ -254,6 +259,27 @@ record BackupManifest(
         /** The number of offsets that remain to be copied. */
         long missing(Segment segment) {
             return segment.isLost() ? 0 : segment.count() - BackupBlock.spanOf(blocksOf(segment));
+        }
+
+        long missing() {
+            return segments().stream().mapToLong(this::missing).sum();
+        }
+
+        /**
+         * Whether the cluster has found another lost segment since an earlier state, or has
+         * unfolded a segment to find its bad object.
+         */
+        boolean hasFoundLossSince(Part earlier) {
+            var known = new TreeSet<>(earlier.segments().stream().map(Segment::number).toList());
+            boolean isUnfolded =
+                    segments().stream()
+                            .map(Segment::number)
+                            .anyMatch(number -> number < known.last() && !known.contains(number));
+            return isUnfolded || lostCount() > earlier.lostCount();
+        }
+
+        private long lostCount() {
+            return segments().stream().filter(Segment::isLost).count();
         }
 
         String describe(Segment segment) {

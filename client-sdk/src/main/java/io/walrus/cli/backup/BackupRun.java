@@ -255,7 +255,7 @@ final class BackupRun {
         snapshotAll(internal);
         List<Part> found =
                 parts.values().stream().filter(part -> part.isInternal() == internal).toList();
-        try (var progress = progressOf(internal ? "groups" : "topics", found)) {
+        try (var progress = progressOf(internal ? "copy groups" : "copy topics", found)) {
             calls.forEach(
                     found,
                     part -> {
@@ -300,7 +300,7 @@ final class BackupRun {
                 parts.values().stream()
                         .sorted(Comparator.comparing(part -> !part.isInternal()))
                         .toList();
-        try (var progress = progressOf("transactions", captured)) {
+        try (var progress = progressOf("catch up", captured)) {
             calls.forEach(captured, part -> copy(part, progress));
         }
         return captured.stream()
@@ -309,11 +309,7 @@ final class BackupRun {
     }
 
     private Progress progressOf(String label, List<Part> copied) {
-        long total =
-                copied.stream()
-                        .mapToLong(part -> part.segments().stream().mapToLong(part::missing).sum())
-                        .sum();
-        return Progress.ofEntries(streams, label, total);
+        return Progress.ofEntries(streams, label, copied.stream().mapToLong(Part::missing).sum());
     }
 
     /** Since an earlier call, topics may have been deleted, and created again. */
@@ -396,7 +392,8 @@ final class BackupRun {
     /**
      * If retention, a trim, a compaction or a group's rollover removes a segment first, the copy
      * continues from a new snapshot. A pass that was already running may do that once for each
-     * segment that it publishes, which does not count as an attempt.
+     * segment that it publishes, which does not count as an attempt. Neither does a bad object in
+     * the object store, which the cluster finds only when it is read.
      */
     private void copy(Part first, Progress progress) throws IOException {
         Part part = first;
@@ -404,13 +401,14 @@ final class BackupRun {
             Part overtaken = part;
             snapshot(part.name(), part.id());
             part = parts.get(part.id());
+            progress.addToTotal((part == null ? 0 : part.missing()) - overtaken.missing());
             if (part == null) {
                 break;
             }
             boolean isSamePass =
                     part.pass() == overtaken.pass()
                             && part.passProgress() > overtaken.passProgress();
-            if (!isSamePass && attempts++ == SNAPSHOTS_MAX) {
+            if (!isSamePass && !part.hasFoundLossSince(overtaken) && attempts++ == SNAPSHOTS_MAX) {
                 throw removedTooFast(part);
             }
             if (part.isCompacted()) {
