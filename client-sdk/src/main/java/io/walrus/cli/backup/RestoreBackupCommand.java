@@ -75,6 +75,11 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
     private boolean skipsPolicy;
 
     @Option(
+            names = "--skip-space-check",
+            description = "Restore even if the nodes seem to have too little free disk space.")
+    private boolean skipsSpaceCheck;
+
+    @Option(
             names = "--abort",
             description =
                     "Abandon the cluster's unfinished restore, and delete what it has copied.")
@@ -140,7 +145,8 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
                                         number == null
                                                 ? OptionalInt.empty()
                                                 : OptionalInt.of(number),
-                                        skipsPolicy),
+                                        skipsPolicy,
+                                        skipsSpaceCheck),
                         chosen);
             }
         } catch (IOException failure) {

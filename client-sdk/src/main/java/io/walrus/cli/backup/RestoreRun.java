@@ -12,9 +12,11 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
 import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.DumpedHoles;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import io.walrus.report.MetricsReport;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -84,7 +86,8 @@ final class RestoreRun {
     /**
      * Returns the part of the snapshot that was restored. Single topics come without the policy.
      */
-    BackupManifest run(OptionalInt number, boolean skipsPolicy) throws IOException {
+    BackupManifest run(OptionalInt number, boolean skipsPolicy, boolean skipsSpaceCheck)
+            throws IOException {
         JsonObject catalog = calls.json(new BackupCommand.Catalog(0));
         BackupManifest snapshot =
                 number.isPresent() ? directory.snapshot(number.getAsInt()) : choose(catalog);
@@ -100,6 +103,9 @@ final class RestoreRun {
         allowsCompression = BackupCalls.allowsCompression(catalog);
         checkTarget(catalog);
         BackupManifest selected = topics.select(snapshot);
+        if (!skipsSpaceCheck) {
+            checkSpace(selected, catalog);
+        }
         checkFits(new BackupCheck(directory, streams).verify(selected));
         if (topics.isWholeCluster() && !skipsPolicy) {
             snapshot.policy().ifPresent(policy -> new PolicyCopy(calls).restore(policy, catalog));
@@ -242,6 +248,15 @@ final class RestoreRun {
         }
     }
 
+    private void checkSpace(BackupManifest selected, JsonObject catalog) throws IOException {
+        JsonObject defaults =
+                topics.isWholeCluster() ? selected.cluster() : catalog.getJsonObject("cluster");
+        MetricsReport cluster =
+                ServerConnection.report(calls.call(new Command.Metrics()), MetricsReport.class);
+        new RestoreSpace(store, selected.partitions(), defaults.getInteger("replicas"))
+                .check(cluster, pendingIn(catalog).isPresent());
+    }
+
     private void checkFits(int entryBytes) {
         if (!limit.admitsStored(entryBytes)) {
             throw new CliFailure(
@@ -319,7 +334,7 @@ final class RestoreRun {
         @Override
         public void loadUntil(long end) throws IOException {
             var reader = new SegmentCursor(blocks);
-            int replicas = part.snapshot().getJsonObject("settings").getInteger("replicas");
+            int replicas = part.replicas();
             boolean compresses = compresses(part, segment);
             while (offset < end) {
                 var load =

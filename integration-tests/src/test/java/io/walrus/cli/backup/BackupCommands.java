@@ -89,10 +89,14 @@ public final class BackupCommands {
     }
 
     public Result backUp(Connection connection) {
+        return backUp(connection, false);
+    }
+
+    public Result backUp(Connection connection, boolean skipsLost) {
         return run(
                 (location, streams) -> {
                     try (var directory = BackupDirectory.forWriting(location)) {
-                        var options = new BackupRun.Options(false, false, false, false);
+                        var options = new BackupRun.Options(skipsLost, false, false, false);
                         return new BackupRun(calls(connection), directory, streams, options)
                                 .run(new UUID(0, directory.nextNumber()), Instant.EPOCH)
                                 .number();
@@ -112,7 +116,7 @@ public final class BackupCommands {
                         var topics = new RestoredTopics(new TreeMap<>(names), false);
                         var limit = new FrameLimit(1 << 20, 0);
                         return new RestoreRun(calls(connection), limit, directory, topics, streams)
-                                .run(OptionalInt.of(snapshot), false)
+                                .run(OptionalInt.of(snapshot), false, false)
                                 .number();
                     }
                 });

@@ -87,24 +87,32 @@ public final class BackupCluster implements AutoCloseable {
 
     /** Runs a command through a proxy that may replace each request. */
     public CliResult cli(String line, UnaryOperator<String> change) throws IOException {
+        return cli(line, change, UnaryOperator.identity());
+    }
+
+    /** Likewise, but the proxy may also replace each reply. */
+    CliResult cli(String line, UnaryOperator<String> change, UnaryOperator<String> changeReply)
+            throws IOException {
         try (var proxy = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
-            new Thread(() -> accept(proxy, change)).start();
+            new Thread(() -> accept(proxy, change, changeReply)).start();
             return CliResult.of("127.0.0.1:" + proxy.getLocalPort(), line + " --timeout 60s", "");
         }
     }
 
-    private void accept(ServerSocket proxy, UnaryOperator<String> change) {
+    private void accept(
+            ServerSocket proxy, UnaryOperator<String> change, UnaryOperator<String> changeReply) {
         try {
             while (true) {
                 Socket client = proxy.accept();
-                new Thread(() -> relay(client, change)).start();
+                new Thread(() -> relay(client, change, changeReply)).start();
             }
         } catch (IOException closed) {
             // The command has ended.
         }
     }
 
-    private void relay(Socket client, UnaryOperator<String> change) {
+    private void relay(
+            Socket client, UnaryOperator<String> change, UnaryOperator<String> changeReply) {
         try (client;
                 RawClient server = RawClient.connect(node(1).clientPort())) {
             var in = new DataInputStream(client.getInputStream());
@@ -116,7 +124,11 @@ public final class BackupCluster implements AutoCloseable {
                 server.sendBytes(
                         RawClient.frame(
                                 change.apply(request).getBytes(StandardCharsets.ISO_8859_1)));
-                client.getOutputStream().write(RawClient.frame(server.receiveBytes()));
+                String reply =
+                        changeReply.apply(
+                                new String(server.receiveBytes(), StandardCharsets.ISO_8859_1));
+                client.getOutputStream()
+                        .write(RawClient.frame(reply.getBytes(StandardCharsets.ISO_8859_1)));
             }
         } catch (IOException closed) {
             // The command has ended.
