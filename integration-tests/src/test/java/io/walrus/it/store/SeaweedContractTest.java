@@ -7,6 +7,7 @@ import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.ObjectStores;
 import io.walrus.internal.store.StoreException;
 import io.walrus.internal.store.StoreException.Kind;
+import io.walrus.node.command.doctor.DoctorReport;
 import java.io.IOException;
 import java.net.URI;
 import java.util.Arrays;
@@ -110,6 +111,46 @@ class SeaweedContractTest extends StoreContract {
                     .matches(failure -> StoreException.is(Kind.REFUSED, failure))
                     .hasMessageContaining("create the bucket");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "AWS_ACCESS_KEY_ID, InvalidAccessKeyId",
+        "AWS_SECRET_ACCESS_KEY, SignatureDoesNotMatch"
+    })
+    void doctorNamesTheWrongKey(String variable, String code) {
+        assertThat(doctor(location, Map.of(variable, "mistyped")))
+                .startsWith("hurts")
+                .contains(code, "check " + variable)
+                .containsOnlyOnce("cannot")
+                .doesNotContain("mistyped", SeaweedFs.SECRET);
+    }
+
+    @Test
+    void doctorReportsAWrongBucketWithoutCreatingIt() {
+        assertThat(doctor("s3://mistyped/x", Map.of()))
+                .startsWith("hurts")
+                .contains("NoSuchBucket", "create the bucket");
+        try (S3Client client = SERVER.newClient()) {
+            assertThat(client.listBuckets().buckets())
+                    .noneMatch(bucket -> bucket.name().equals("mistyped"));
+        }
+    }
+
+    /** SeaweedFS accepts a signature for any region. */
+    @ParameterizedTest
+    @ValueSource(strings = {"us-east-1", "eu-west-3"})
+    void doctorPassesInAnyRegionAndLeavesNoObject(String region) throws IOException {
+        assertThat(doctor(location, Map.of("AWS_REGION", region))).startsWith("ok");
+        assertThat(store.list("")).isEmpty();
+    }
+
+    private static String doctor(String location, Map<String, String> changed) {
+        Map<String, String> environment = SERVER.environment();
+        environment.putAll(changed);
+        var report = new DoctorReport();
+        report.checkObjectStore(location, environment);
+        return report.lines().get(0);
     }
 
     private String pathOf(String key) {

@@ -13,7 +13,10 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.UUID;
 
-/** Writes, reads, lists and deletes a probe object, outside the keys of every cluster. */
+/**
+ * Lists a prefix, and then writes, reads and deletes a probe object, outside the keys of every
+ * cluster.
+ */
 final class ObjectStoreCheck {
     private static final String SUBJECT = "objects";
 
@@ -33,16 +36,22 @@ final class ObjectStoreCheck {
             check.probe(store);
             return Finding.ok(SUBJECT, "wrote, read and deleted an object in " + location);
         } catch (IOException | IllegalArgumentException failure) {
+            String reason = RemoteStore.describe(failure);
+            // A bucket's errors already name the request and the location.
             return Finding.hurts(
                     SUBJECT,
-                    "cannot %s %s: %s"
-                            .formatted(check.step, location, RemoteStore.describe(failure)));
+                    reason.startsWith("cannot ")
+                            ? reason
+                            : "cannot %s %s: %s".formatted(check.step, location, reason));
         }
     }
 
     private void probe(ObjectStore store) throws IOException {
         String key = "walrus-doctor-" + UUID.randomUUID();
         byte[] content = key.getBytes(StandardCharsets.UTF_8);
+        // This comes first, because some servers create a mistyped bucket when it is written to.
+        step = "list";
+        store.list(key + "-unused/");
         step = "write to";
         store.create(key, content);
         Closeable deletion = () -> store.delete(key);
@@ -51,8 +60,7 @@ final class ObjectStoreCheck {
             if (!Arrays.equals(store.read(key), content)) {
                 throw new IOException("it returned other bytes than were written");
             }
-            step = "list";
-            store.list(key + "-unused/");
+
             step = "delete " + key + " from";
         }
     }
