@@ -4,19 +4,31 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.CliStreams;
+import io.walrus.cli.WalrusCommandLine;
+import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.ObjectStore.Upload;
+import io.walrus.internal.store.ObjectStores;
 import io.walrus.it.store.SeaweedFs;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.services.s3.S3Client;
 
 /** The runnable jar keeps history and backups in a real SeaweedFS, which is killed midway. */
 @Tag("slow")
@@ -25,6 +37,7 @@ class BucketJarTest {
     @RegisterExtension static final SeaweedFs SERVER = new SeaweedFs();
 
     private static final int SEGMENT_ENTRIES = 500;
+    private static final int MULTIPART_BYTES = 9 << 20;
     private static final Duration WAIT_MAX = Duration.ofMinutes(2);
 
     @TempDir Path dir;
@@ -50,7 +63,14 @@ class BucketJarTest {
                             "0s"));
             appendSegment(node);
             awaitOffloaded(node, 1);
-            succeed(withBucket("backup", backup, "--addr", node.address()));
+            succeed(
+                    WalrusJar.run(
+                            new byte[0],
+                            SERVER.environment(),
+                            "backup",
+                            backup,
+                            "--addr",
+                            node.address()));
 
             // Nothing reads this segment before the outage, so it is in no cache.
             appendSegment(node);
@@ -62,14 +82,53 @@ class BucketJarTest {
             SERVER.start();
             awaitOffloaded(node, 3);
             assertThat(entries(node)).isEqualTo(appended);
-            succeed(withBucket("backup", backup, "--addr", node.address()));
+            backUpAfterAKilledRun(node);
+            pruneAndVerify(node);
+            checkWrongLocations(node);
             assertThat(node.said()).noneMatch(line -> line.contains(SeaweedFs.SECRET));
         }
-        succeed(withBucket("snapshot", "prune", backup, "--keep-last", "1", "--yes"));
-        assertThat(succeed(withBucket("snapshot", "list", backup)))
-                .containsPattern("(?m)^ *2\\s")
-                .doesNotContainPattern("(?m)^ *1\\s");
         restoreToANodeWithoutAStore();
+    }
+
+    private void backUpAfterAKilledRun(NodeUnderTest node) throws IOException {
+        String lock = "backup-" + UUID.randomUUID();
+        try (ObjectStore store = ObjectStores.open(backup, SERVER.environment());
+                Upload killed = store.create("packs/00000002.pack")) {
+            killed.write(new byte[MULTIPART_BYTES]);
+            store.create("locks/" + lock, "ann on db1".getBytes(StandardCharsets.UTF_8));
+            assertThat(run(node, 0, "snapshot unlock %s")).contains(lock + " (ann on db1)");
+            assertThat(run(node, 1, "backup %s")).contains("ann on db1");
+            run(node, 0, "snapshot unlock %s " + lock);
+            assertThat(run(node, 0, "backup %s")).contains("1,500 entries");
+            try (S3Client client = SERVER.newClient()) {
+                String key = URI.create(backup).getPath().substring(1) + "/packs/00000002.pack";
+                assertThat(
+                                client.listMultipartUploads(
+                                                request ->
+                                                        request.bucket(SeaweedFs.BUCKET)
+                                                                .prefix(key))
+                                        .uploads())
+                        .isEmpty();
+            }
+        }
+    }
+
+    private void pruneAndVerify(NodeUnderTest node) {
+        assertThat(run(node, 0, "snapshot prune %s --keep-last 1 --yes"))
+                .contains("Deleted snapshot 1");
+        assertThat(run(node, 0, "snapshot list %s -o json")).startsWith("[{\"snapshot\":2,");
+        run(node, 0, "backup %s");
+        run(node, 0, "snapshot delete %s 3 --yes");
+        assertThat(run(node, 0, "backup %s")).contains("Saved as snapshot 4.");
+        run(node, 0, "backup %s --verify");
+        assertThat(run(node, 0, "snapshot unlock %s")).contains("not locked");
+    }
+
+    private void checkWrongLocations(NodeUnderTest node) {
+        assertThat(run(node, 1, "backup s3://" + SeaweedFs.BUCKET)).contains("is not a backup");
+        assertThat(run(node, 1, "backup s3://absent/x")).contains("create the bucket");
+        assertThat(run(node, 1, "restore s3://absent/x")).contains("create the bucket");
+        assertThat(run(node, 2, "restore s3://key:hunter2@history/x")).doesNotContain("hunter2");
     }
 
     private void checkOutage(NodeUnderTest node) throws IOException {
@@ -85,16 +144,16 @@ class BucketJarTest {
                                 assertThat(client(node, "cluster", "health", "-o", "json").out())
                                         .contains("object_store_unusable")
                                         .doesNotContain("segments_missing", SeaweedFs.SECRET));
-        WalrusJar.Result failed = withBucket("backup", backup, "--addr", node.address());
-        assertThat(failed.exitCode()).isNotZero();
-        assertThat(failed.err()).contains("check the server").doesNotContain(SeaweedFs.SECRET);
+        assertThat(run(node, 1, "backup %s"))
+                .contains("check the server")
+                .doesNotContain(SeaweedFs.SECRET);
     }
 
     private void restoreToANodeWithoutAStore() throws IOException {
         Map<String, String> verbose = SERVER.environment();
         verbose.put("JDK_JAVA_OPTIONS", "-Xlog:class+load:file=" + dir.resolve("classes"));
         try (var node = NodeUnderTest.start(dir.resolve("restored"), verbose)) {
-            succeed(withBucket("restore", backup, "--addr", node.address()));
+            run(node, 0, "restore %s");
             assertThat(entries(node)).isEqualTo(appended);
             assertLoadedWithoutTheSdk(Files.readString(dir.resolve("classes")), "WalrusNode");
 
@@ -150,8 +209,28 @@ class BucketJarTest {
                         .toArray(String[]::new));
     }
 
-    private static WalrusJar.Result withBucket(String... args) {
-        return WalrusJar.run(new byte[0], SERVER.environment(), args);
+    /** Runs a command on the backup in this JVM, and returns both outputs. */
+    private String run(NodeUnderTest node, int exitCode, String line) {
+        var out = new ByteArrayOutputStream();
+        var streams =
+                new CliStreams(
+                        InputStream.nullInputStream(),
+                        out,
+                        new PrintStream(out, true, StandardCharsets.UTF_8),
+                        false,
+                        false,
+                        false,
+                        false,
+                        StandardCharsets.UTF_8,
+                        Path.of("never-written"),
+                        node.address(),
+                        SERVER.environment());
+        int code =
+                WalrusCommandLine.run(
+                        streams, line.formatted(backup).split(" ", -1), () -> new Object[0]);
+        String text = out.toString(StandardCharsets.UTF_8);
+        assertThat(code).as(text).isEqualTo(exitCode);
+        return text;
     }
 
     private static String succeed(WalrusJar.Result result) {

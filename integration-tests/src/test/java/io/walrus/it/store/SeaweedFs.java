@@ -86,7 +86,7 @@ public final class SeaweedFs implements BeforeAllCallback, AfterAllCallback {
     }
 
     /** Returns a client for what an {@link ObjectStore} does not show. */
-    S3Client newClient() {
+    public S3Client newClient() {
         return S3Client.builder()
                 .endpointOverride(URI.create("http://" + HOST + ":" + port))
                 .region(Region.of(REGION))
