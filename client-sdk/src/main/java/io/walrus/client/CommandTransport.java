@@ -25,9 +25,9 @@ public interface CommandTransport {
     Future<Reply> send(Command command);
 
     /**
-     * Repeats a command that has failed and may wait at the server again, or sends a read that may
-     * wait for the object store. It does not delay the commands of {@link #send}, and has no order
-     * among them. The default implementation just calls {@link #send}.
+     * Repeats a command that has failed and may wait at the server again. It does not delay the
+     * commands of {@link #send}, and has no order among them. The default implementation just calls
+     * {@link #send}.
      */
     default Future<Reply> resend(Command command) {
         return send(command);

@@ -1,11 +1,9 @@
 package io.walrus.client;
 
 import io.vertx.core.Future;
-import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 
@@ -19,11 +17,6 @@ final class PinnedTransport implements CommandTransport {
     private final Incarnations incarnations;
     private final String topic;
     private Incarnation ids;
-
-    /**
-     * The segments before this one may be in the object store. It is 0 unless the topic is tiered.
-     */
-    private int historyEnd;
 
     /**
      * @param topicId 0 if {@link #pin} is to ask for it
@@ -47,24 +40,14 @@ final class PinnedTransport implements CommandTransport {
                 .map(
                         reply -> {
                             ids = Incarnation.answerTo(question, reply);
-                            historyEnd = ids.isAny() ? 0 : historyEndIn(reply);
                             return null;
                         });
-    }
-
-    private static int historyEndIn(Reply reply) {
-        var state = new JsonObject(((Reply.Json) reply).text());
-        return state.getValue("tiers") == null ? 0 : state.getInteger("current_segment", 0);
     }
 
     @Override
     public Future<Reply> send(Command command) {
         if (command instanceof Command.State) {
             return transport.send(command).map(this::unlessRecreated);
-        }
-        if (command instanceof PlacedRead read && read.segment() < historyEnd) {
-            // A connection answers in order, so a download would delay the client's other requests.
-            return transport.resend(ids.pin(read));
         }
         return incarnations.send(
                 ids,

@@ -1,5 +1,6 @@
 package io.walrus.client;
 
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
@@ -28,6 +29,11 @@ final class ReplyDelivery {
 
     void fail(PendingRequest request, WalrusClientException failure) {
         answer(request, () -> request.promise.fail(failure));
+    }
+
+    /** Passes on the outcome that a request had on another connection. */
+    void complete(PendingRequest request, AsyncResult<Reply> outcome) {
+        answer(request, () -> request.promise.handle(outcome));
     }
 
     /** Sends the collected answers on their way. */

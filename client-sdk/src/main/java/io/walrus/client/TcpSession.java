@@ -28,6 +28,9 @@ final class TcpSession implements FrameHandler {
 
     /** What the owner hears of. */
     interface Owner {
+        /** A request has its reply, and is no longer in flight. */
+        void onReply(TcpSession session, PendingRequest request, Reply reply);
+
         /** One read was worked through: slots are free. */
         void onReplies(TcpSession session);
 
@@ -198,7 +201,7 @@ final class TcpSession implements FrameHandler {
             owner.onHello(reply);
         }
         inFlight.poll();
-        delivery.reply(request, reply);
+        owner.onReply(this, request, reply);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.walrus.client;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
@@ -37,9 +38,10 @@ import java.util.random.RandomGenerator;
  *
  * <p>{@link #send} may be called by any thread and only puts the request into an inbox; everything
  * else happens on one context, which takes all that one turn brought and writes it at once.
- * Requests wait here while there is no connection, and none that was written is ever written again.
+ * Requests wait here while there is no connection, and none that was written is ever written again,
+ * unless the node has refused it; see {@link ColdReads}.
  */
-final class TcpTransport implements NodeConnection, TcpSession.Owner {
+final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.Owner {
 
     private final Vertx vertx;
     private final Context context;
@@ -61,6 +63,11 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
     private final AdmissionGate gate;
     private final ReplyDelivery delivery;
     private final LongPollConnections longPolls;
+    private final ColdReads coldReads;
+
+    /** Unlike those for long polls, these stay open until the pending requests have ended. */
+    private final LongPollConnections coldConnections;
+
     private final ConnectFailures connectFailures = new ConnectFailures();
 
     /** Shared with the connections for long polls, so that a client logs each outage once. */
@@ -147,6 +154,9 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
                         random);
         this.gate = new AdmissionGate(options.getPendingMax(), options.getPendingBytesMax());
         this.delivery = new ReplyDelivery(context, gate);
+        this.coldReads = new ColdReads(this, delivery);
+        this.coldConnections =
+                new LongPollConnections(context, () -> sibling(options.getAddresses()));
         this.longPolls =
                 new LongPollConnections(
                         context,
@@ -268,6 +278,8 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
                     takeTurn();
                     ending = true;
                     bypass.close();
+                    coldConnections.close();
+                    coldReads.drainTo(waiting);
                     waiting.forEach(
                             request ->
                                     delivery.fail(
@@ -305,6 +317,36 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
                     });
         }
         return ended.future().eventually(() -> longPollsEnded);
+    }
+
+    @Override
+    public void onReply(TcpSession from, PendingRequest request, Reply reply) {
+        coldReads.onReply(request, reply, from.inFlight(), waiting);
+    }
+
+    @Override
+    public void repeat(PendingRequest request, Handler<AsyncResult<Reply>> whenAnswered) {
+        long millis = millisLeft(request);
+        whenAnsweredElsewhere(
+                millis > 0
+                        ? coldConnections.exchange(
+                                connection -> connection.send(request.command, millis))
+                        : Future.failedFuture(notSentInTime()),
+                whenAnswered);
+    }
+
+    @Override
+    public void requeue(PendingRequest request) {
+        if (millisLeft(request) > 0) {
+            setDeadline(request);
+            waiting.add(request);
+        } else {
+            delivery.fail(request, notSentInTime());
+        }
+    }
+
+    private long millisLeft(PendingRequest request) {
+        return TimeUnit.NANOSECONDS.toMillis(request.deadlineNanos - nanoClock.getAsLong());
     }
 
     @Override
@@ -347,6 +389,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
             }
         }
         failInFlight(from, whyThere, cause);
+        coldReads.onLost();
         failNumbered(whyThere, cause);
         pump();
     }
@@ -379,7 +422,9 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         for (PendingRequest request = inbox.poll(); request != null; request = inbox.poll()) {
             if (!tryBypass(request)) {
                 setDeadline(request);
-                waiting.add(request);
+                if (!coldReads.holdBack(request)) {
+                    waiting.add(request);
+                }
             }
         }
     }
@@ -407,6 +452,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         verticleEnd.cancel();
         probe.stop();
         bypass.close();
+        coldConnections.close();
         stopRenewal.run();
         TcpSession last = session;
         session = null;
@@ -689,19 +735,20 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner {
         if (!probe.isThrottled() || !mayBypass || !bypass.takes(request.command)) {
             return false;
         }
-        bypass.send(request.command)
-                .onComplete(answer -> context.runOnContext(turn -> onBypassed(request, answer)));
+        whenAnsweredElsewhere(
+                bypass.send(request.command), answer -> delivery.complete(request, answer));
         return true;
     }
 
-    private void onBypassed(PendingRequest request, AsyncResult<Reply> answer) {
-        if (answer.succeeded()) {
-            delivery.reply(request, answer.result());
-        } else {
-            delivery.fail(request, (WalrusClientException) answer.cause());
-        }
-        delivery.flush();
-        pump();
+    private void whenAnsweredElsewhere(Future<Reply> reply, Handler<AsyncResult<Reply>> handler) {
+        reply.onComplete(
+                answer ->
+                        context.runOnContext(
+                                turn -> {
+                                    handler.handle(answer);
+                                    delivery.flush();
+                                    pump();
+                                }));
     }
 
     /** Returns when a request is late enough to ask whether a quota delays it. */

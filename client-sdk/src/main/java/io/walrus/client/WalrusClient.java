@@ -44,7 +44,8 @@ import java.util.function.Function;
  *
  * <p>Every method may be called from any thread. Requests from one thread are executed in the order
  * of the calls, and many can be in flight at once. A future completes on the caller's Vert.x
- * context, or on the client's own event loop if the caller has none.
+ * context, or on the client's own event loop if the caller has none. Later requests may overtake a
+ * read that waits for the object store, unless both use the same shared cursor.
  *
  * <p>A future fails with a {@link WalrusClientException}, which reports whether a retry is safe and
  * whether the request may have taken effect. Over TCP and in an embedded node, the client resends

@@ -11,6 +11,7 @@ import io.walrus.node.operation.topic.NewTopic;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.task.Requester;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.report.GroupReport;
 import io.walrus.report.Usage;
@@ -81,7 +82,7 @@ public interface DataPlane {
 
     /** Looks up a record timestamp from an offset on; empty if the segment has no index. */
     CompletionStage<Optional<IndexedTimestamp>> timestampIn(
-            StoredSegment segment, long offset, long epochMillis);
+            StoredSegment segment, long offset, long epochMillis, Requester requester);
 
     /** Returns the place of the shared cursor. */
     CompletionStage<CursorPosition> sharedCursor(StoredTopic partition);

@@ -1,5 +1,6 @@
 package io.walrus.node.routing;
 
+import io.walrus.internal.GaveWay;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.read.ReadErrors;
@@ -10,6 +11,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.read.ColdReadException;
+import io.walrus.node.task.Requester;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
@@ -68,11 +70,13 @@ public final class Call<T> {
     /** Refuses the request, unless it is worth retrying and has time left. */
     public void refuse(Throwable failure) {
         RefusedException refusal = Refusals.from(failure);
-        if (request.isRetriedAfter(refusal.reply()) && mayWaitAfter(refusal)) {
+        if (request.isRetriedAfter(refusal) && mayWaitAfter(refusal)) {
             RoutedRequest unreserved = request.answer().release(request);
-            Optional<CompletionStage<Void>> download = ColdReadException.downloadOf(failure);
-            if (download.isPresent()) {
-                Stages.onSuccess(download.get(), ended -> router.attempt(unreserved, route));
+            if (refusal.is(Reason.DOWNLOADING)) {
+                retryAfter(
+                        ColdReadException.downloadOf(failure).orElseGet(this::nextRetry),
+                        unreserved,
+                        refusal);
                 return;
             }
             router.retryLater(
@@ -81,6 +85,28 @@ public final class Call<T> {
         } else {
             request.answer().refuse(refusal);
         }
+    }
+
+    /** Another node does not report the end of its download, so it is asked again. */
+    private CompletionStage<Void> nextRetry() {
+        var due = new CompletableFuture<Void>();
+        router.whenRetryIsDue(request, () -> due.complete(null));
+        return due;
+    }
+
+    private void retryAfter(
+            CompletionStage<Void> download, RoutedRequest unreserved, RefusedException refusal) {
+        Stages.onSuccess(
+                requester().awaitStore(download),
+                resumes -> {
+                    if (resumes) {
+                        router.attempt(unreserved, route);
+                    } else {
+                        unreserved
+                                .answer()
+                                .refuse(refusal.withMessage(refusal.message() + GaveWay.SUFFIX));
+                    }
+                });
     }
 
     private boolean mayWaitAfter(RefusedException refusal) {
@@ -198,7 +224,7 @@ public final class Call<T> {
                         pinned,
                         false,
                         request.deadlineNanos(),
-                        request.isConnected(),
+                        request.requester(),
                         Answer.to(result, codec)),
                 route);
         return result;
@@ -216,6 +242,10 @@ public final class Call<T> {
 
     public RoutedRequest request() {
         return request;
+    }
+
+    public Requester requester() {
+        return request.requester();
     }
 
     public boolean isForwarded() {

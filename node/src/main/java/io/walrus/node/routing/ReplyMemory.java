@@ -99,7 +99,7 @@ public final class ReplyMemory {
                 bytes,
                 !(request.command() instanceof GroupCommand),
                 () -> {
-                    if (request.isConnected().getAsBoolean()) {
+                    if (request.requester().isConnected()) {
                         attempt.start(reserved, handler);
                     } else {
                         attempt.accept(Reply.empty());

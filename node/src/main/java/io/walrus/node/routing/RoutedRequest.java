@@ -1,13 +1,14 @@
 package io.walrus.node.routing;
 
 import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.Requester;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -18,14 +19,14 @@ import java.util.function.Consumer;
  * @param isForwarded another node forwarded it: it is answered or refused at once, never forwarded
  *     again
  * @param deadlineNanos until when it may wait for a node that can answer
- * @param isConnected whether the connection that waits for the reply is still open
+ * @param requester who waits for the reply
  */
 public record RoutedRequest(
         Command.OnTopic command,
         Pin pin,
         boolean isForwarded,
         long deadlineNanos,
-        BooleanSupplier isConnected,
+        Requester requester,
         Answer answer) {
 
     /**
@@ -41,7 +42,7 @@ public record RoutedRequest(
             Command.OnTopic sent,
             boolean isForwarded,
             long deadlineNanos,
-            BooleanSupplier isConnected,
+            Requester requester,
             Consumer<Reply> answer) {
         this(
                 (Command.OnTopic) sent.unpinned(),
@@ -50,14 +51,14 @@ public record RoutedRequest(
                         : new Pin(0, 0, 0),
                 isForwarded,
                 deadlineNanos,
-                isConnected,
+                requester,
                 Answer.of(answer));
     }
 
     /** The same request after this node has found its topic. */
     public RoutedRequest forTopic(long topicId) {
         var found = new Pin(pin.topicId(), pin.groupId(), topicId);
-        return new RoutedRequest(command, found, isForwarded, deadlineNanos, isConnected, answer);
+        return new RoutedRequest(command, found, isForwarded, deadlineNanos, requester, answer);
     }
 
     /** The request as it is sent to another node, which must not apply it to a later topic. */
@@ -68,13 +69,13 @@ public record RoutedRequest(
     /** The same question in other words, with an answer of its own, that waits for no leader. */
     public RoutedRequest atOnce(Command.OnTopic other, Consumer<Reply> otherAnswer, long nowNanos) {
         return new RoutedRequest(
-                other, pin, isForwarded, nowNanos, isConnected, Answer.of(otherAnswer));
+                other, pin, isForwarded, nowNanos, requester, Answer.of(otherAnswer));
     }
 
     /** The same request with another command and another receiver of its reply. */
     public RoutedRequest with(Command.OnTopic other, Consumer<Reply> otherAnswer) {
         return new RoutedRequest(
-                other, pin, isForwarded, deadlineNanos, isConnected, Answer.of(otherAnswer));
+                other, pin, isForwarded, deadlineNanos, requester, Answer.of(otherAnswer));
     }
 
     /** The same request, with something to do behind its reply. */
@@ -84,7 +85,7 @@ public record RoutedRequest(
                 pin,
                 isForwarded,
                 deadlineNanos,
-                isConnected,
+                requester,
                 reply -> {
                     answer.accept(reply);
                     after.run();
@@ -137,19 +138,21 @@ public record RoutedRequest(
                         || verb == Verb.TAKER
                         || verb.group() == Verb.Group.SHARED_CURSOR
                                 && verb.effect() == Verb.Effect.ONCE;
-        return (takesEntries || verb == Verb.WAIT) && !isConnected.getAsBoolean();
+        return (takesEntries || verb == Verb.WAIT) && !requester.isConnected();
     }
 
     /**
      * Whether it waits and is retried instead of returning this error. The client itself retries
-     * FIND.
+     * FIND, which therefore waits only for a download.
      */
-    boolean isRetriedAfter(Reply.Err err) {
+    boolean isRetriedAfter(RefusedException err) {
         boolean isWorthIt =
                 err.code() == ErrorCode.NO_LEADER
                         || err.code() == ErrorCode.UNKNOWN
                                 && command.verb().effect() == Verb.Effect.REPEATABLE;
-        return isWorthIt && !isForwarded && command.verb() != Verb.FIND;
+        return isWorthIt
+                && !isForwarded
+                && (command.verb() != Verb.FIND || err.is(Reason.DOWNLOADING));
     }
 
     public Verb verb() {

@@ -17,6 +17,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Requester;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
@@ -28,7 +29,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -115,18 +115,17 @@ public final class Router {
      * Answers a connection's request with a reply.
      *
      * @param isForwarded whether another node forwarded it
-     * @param isConnected whether the client still waits for the reply, asked on any thread; no
-     *     entries are taken from a shared cursor for one that has disconnected
+     * @param requester no entries are taken from a shared cursor for one that has disconnected
      */
     public void ask(
             Command.OnTopic command,
             Route<?> route,
             boolean isForwarded,
-            BooleanSupplier isConnected,
+            Requester requester,
             Consumer<Reply> answer) {
         Consumer<Reply> watched = isForwarded ? answer : watch(command, answer);
         run(
-                new RoutedRequest(command, isForwarded, deadlineNanos(false), isConnected, watched),
+                new RoutedRequest(command, isForwarded, deadlineNanos(false), requester, watched),
                 route);
     }
 
@@ -169,8 +168,7 @@ public final class Router {
     }
 
     /** Answers this node's own request with a value, which is decoded only if it is remote. */
-    public <T> CompletionStage<T> call(
-            PeerCall<T> remote, Route<?> route, BooleanSupplier isWanted) {
+    public <T> CompletionStage<T> call(PeerCall<T> remote, Route<?> route, Requester requester) {
         Command.OnTopic command = remote.command();
         Consumer<Reply> outcome = watch(command, reply -> {});
         var result = new CompletableFuture<T>();
@@ -179,14 +177,14 @@ public final class Router {
                         (value, failure) ->
                                 outcome.accept(
                                         failure == null ? Reply.ok() : Refusals.of(failure)));
-        run(request(command, isWanted, Answer.to(result, remote.codec())), route);
+        run(request(command, requester, Answer.to(result, remote.codec())), route);
         return watched;
     }
 
     /** Returns a request that starts at this node, and may wait for a leader from now on. */
     public RoutedRequest request(
-            Command.OnTopic command, BooleanSupplier isConnected, Consumer<Reply> answer) {
-        return new RoutedRequest(command, false, deadlineNanos(false), isConnected, answer);
+            Command.OnTopic command, Requester requester, Consumer<Reply> answer) {
+        return new RoutedRequest(command, false, deadlineNanos(false), requester, answer);
     }
 
     /**
@@ -265,13 +263,17 @@ public final class Router {
         }
     }
 
-    /** A group's requests wait for its coordinator, which leads the topic of the group's state. */
     void retryLater(RoutedRequest request, Route<?> route) {
+        whenRetryIsDue(request, () -> attempt(request, route));
+    }
+
+    /** A group's requests wait for its coordinator, which leads the topic of the group's state. */
+    void whenRetryIsDue(RoutedRequest request, Runnable retry) {
         String awaited =
                 request.command() instanceof GroupCommand command
                         ? new GroupTopic(request.pin().foundTopicId(), command.group()).name()
                         : request.command().topic();
-        waiters.retry(awaited, () -> attempt(request, route));
+        waiters.retry(awaited, retry);
     }
 
     private boolean isForDeletedGroup(TopicMetadata topic, RoutedRequest request) {

@@ -125,7 +125,7 @@ class PipelinedGetTest {
                 .verbs()
                 .answerInOrder(
                         List.of(commands),
-                        command -> true,
+                        command -> () -> true,
                         (reply, index) -> told.put(index, reply));
         await().until(
                         () -> {

@@ -9,7 +9,9 @@ import io.walrus.node.task.LoopShare;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Requester;
 import io.walrus.node.task.Reservation;
+import io.walrus.node.task.StoreWaits;
 import io.walrus.text.HostPort;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -86,6 +88,7 @@ final class KafkaConnection implements FrameReader.Owner {
 
     private final Deque<Frame> waiting = new ArrayDeque<>();
     private final Deque<Exchange> started = new ArrayDeque<>();
+    private final StoreWaits storeWaits = new StoreWaits(this::scheduleTurn);
     private boolean isProducing;
     private long inFlightBytes;
     private long unsentBytes;
@@ -117,7 +120,9 @@ final class KafkaConnection implements FrameReader.Owner {
         this.authentication = new Authentication(shared.access().newGate(origin));
         var limits = RequestLimits.of(shared.memory(), options.frameBytesMax());
         this.reader = new FrameReader(this, limits, shared.memory(), memory, this::runBeforeTurn);
-        var client = new RequestRunner.Client(address, socket.usesTls(), () -> isOpen);
+        var client =
+                new RequestRunner.Client(
+                        address, socket.usesTls(), Requester.of(() -> isOpen, storeWaits::add));
         this.reconnect = new ProducerReconnect(shared.clock());
         this.throttle =
                 new KafkaThrottle(
@@ -222,6 +227,9 @@ final class KafkaConnection implements FrameReader.Owner {
         }
         sendReady();
         reader.retry();
+        if (!storeWaits.isEmpty() && (!waiting.isEmpty() || reader.isBlocked())) {
+            storeWaits.giveWay();
+        }
         applyPressure();
         endIfDone();
     }

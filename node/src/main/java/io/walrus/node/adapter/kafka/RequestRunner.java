@@ -11,6 +11,7 @@ import io.walrus.node.observe.ListenerView;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.Requester;
 import io.walrus.node.task.Reservation;
 import java.net.InetSocketAddress;
 import java.nio.BufferUnderflowException;
@@ -20,7 +21,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.ApiException;
@@ -72,9 +72,9 @@ final class RequestRunner {
     /**
      * The client of the connection.
      *
-     * @param connected may be asked on any thread
+     * @param requester may be asked on any thread
      */
-    record Client(InetSocketAddress address, boolean usesTls, BooleanSupplier connected) {}
+    record Client(InetSocketAddress address, boolean usesTls, Requester requester) {}
 
     /** May change what a handler receives, and what it replies. */
     interface Interceptor {
@@ -237,7 +237,7 @@ final class RequestRunner {
                     body,
                     rights,
                     eventLoop,
-                    client.connected(),
+                    client.requester(),
                     frame.memory(),
                     new KafkaReplyMemory(frame.memory(), replyBudget),
                     holdsBack);

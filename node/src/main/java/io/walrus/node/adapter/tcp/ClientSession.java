@@ -12,6 +12,7 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
+import io.walrus.node.task.StoreWaits;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.ReplyWriter;
@@ -53,6 +54,7 @@ final class ClientSession {
     private final Context context;
     private final RequestIntake intake;
     private final SessionThrottle throttle;
+    private final StoreWaits storeWaits;
     private final Reservation replies;
 
     /** Holds no bytes, and only waits while the budget for replies is exceeded. */
@@ -146,6 +148,8 @@ final class ClientSession {
             channel.allowReadsOf(LARGE_READ_BYTES);
         }
         dispatcher.startReadsWith(new LoopShare(System::nanoTime, this::runAfterReads));
+        this.storeWaits = new StoreWaits(() -> context.runOnContext(flushLater));
+        dispatcher.awaitStoreWith((batch, command, download) -> storeWaits.add(download));
         dispatcher.logins().whenExpired(this::closeExpired);
         dispatcher.whenPeer(
                 () -> {
@@ -313,7 +317,17 @@ final class ClientSession {
         do {
             flush();
         } while (intake.isBlocked() && startReceived());
+        if (!storeWaits.isEmpty() && hasDelayedRequests()) {
+            storeWaits.giveWay();
+        }
         applyPressure();
+    }
+
+    /** Whether a request cannot start, or a reply is still unwritten after a flush. */
+    private boolean hasDelayedRequests() {
+        return !waiting.isEmpty()
+                || intake.isBlocked()
+                || unanswered.stream().anyMatch(batch -> batch.readyCount() > 0);
     }
 
     /** One socket write for every reply that is ready in order. */

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -29,7 +30,8 @@ import java.util.function.Consumer;
  * socket.
  *
  * <p>Any thread may call {@link #ask}. Requests of one thread start in the order of its calls, and
- * requests of different groups never overlap. Replies come on the session's event loop.
+ * requests of different groups never overlap, except for {@link ColdBatches}. Replies come on the
+ * session's event loop.
  *
  * <p>A request is refused as {@code BUSY} beyond the limits that a connection has for unanswered
  * requests. Within them, requests wait until the node has memory for them. Nothing blocks.
@@ -52,6 +54,11 @@ final class LocalSession {
 
     /** Touched on the event loop only, like all that follows. */
     private final Deque<Asked> waiting = new ArrayDeque<>();
+
+    private final ColdBatches cold = new ColdBatches();
+
+    /** The calls that wait for a cold request at the same shared cursor, in order. */
+    private final List<Call> heldBack = new ArrayList<>();
 
     private RequestDispatcher dispatcher;
     private NodeMemory memory;
@@ -78,6 +85,7 @@ final class LocalSession {
             memory = opened.result().memory();
             var gate = AccessGate.trusted();
             dispatcher = new RequestDispatcher(context, opened.result(), gate, false);
+            dispatcher.awaitStoreWith(this::awaitStore);
         }
         finished.future().onComplete(done -> closeMemory());
         takeArrived();
@@ -146,12 +154,36 @@ final class LocalSession {
                 calls.add(next);
             }
         }
+        split(calls, waiting::add);
+        startWaiting();
+    }
+
+    private static void split(List<Call> calls, Consumer<Asked> batches) {
         int from = 0;
         for (RequestBatch batch : RequestBatch.split(calls.stream().map(Call::request).toList())) {
-            waiting.add(new Asked(batch, calls.subList(from, from + batch.size())));
+            batches.accept(new Asked(batch, calls.subList(from, from + batch.size())));
             from += batch.size();
         }
-        startWaiting();
+    }
+
+    private void putFirst(List<Call> calls) {
+        var reversed = new ArrayDeque<Asked>();
+        split(calls, reversed::addFirst);
+        reversed.forEach(waiting::addFirst);
+    }
+
+    /** No request has to give way here, because replies have no order. */
+    private CompletionStage<Boolean> awaitStore(
+            RequestBatch batch, Command command, CompletionStage<Void> download) {
+        context.runOnContext(
+                turn -> {
+                    // A batch holds no memory once it is settled, or if it runs apart.
+                    if (batch.heldBytes() > 0) {
+                        cold.add(batch, command);
+                        startWaiting();
+                    }
+                });
+        return download.thenApply(ended -> true);
     }
 
     /**
@@ -177,6 +209,9 @@ final class LocalSession {
                 asked.calls().forEach(call -> answer(call, stopping()));
                 continue;
             }
+            if (!cold.isEmpty() && holdBackPartOf(asked)) {
+                continue;
+            }
             runningGroup = asked.batch().group;
             running++;
             inFlightBytes += asked.batch().heldBytes();
@@ -187,8 +222,21 @@ final class LocalSession {
         }
     }
 
+    /** Returns whether any call is held back, in which case the others are queued again. */
+    private boolean holdBackPartOf(Asked asked) {
+        var free = new ArrayList<Call>();
+        asked.calls().forEach(call -> (cold.holdsBack(call.request()) ? heldBack : free).add(call));
+        if (free.size() == asked.calls().size()) {
+            return false;
+        }
+        asked.batch().release();
+        putFirst(free);
+        return true;
+    }
+
     private boolean mayStart(RequestBatch batch) {
-        return running == 0 || RequestBatch.isPipelined(batch.group) && runningGroup == batch.group;
+        return running == (cold.isEmpty() ? 0 : cold.countSetAside())
+                || RequestBatch.isPipelined(batch.group) && runningGroup == batch.group;
     }
 
     /** Reserves the memory of the next batch, or arranges for it to start once there is some. */
@@ -223,6 +271,10 @@ final class LocalSession {
         if (asked.batch().isSettled()) {
             running--;
             inFlightBytes -= asked.batch().release();
+            if (cold.remove(asked.batch())) {
+                putFirst(List.copyOf(heldBack));
+                heldBack.clear();
+            }
         }
         deliver(asked.calls().get(index), reply);
     }

@@ -14,6 +14,8 @@ import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -253,6 +255,12 @@ final class RequestBatch {
         }
         replies[index] = reply;
         settled++;
+    }
+
+    /** Whether each request without a reply matches. It is for a batch that is never written. */
+    boolean awaitsOnly(Predicate<Request> matches) {
+        return IntStream.range(0, size())
+                .allMatch(index -> replies[index] != null || matches.test(requests.get(index)));
     }
 
     boolean isSettled() {

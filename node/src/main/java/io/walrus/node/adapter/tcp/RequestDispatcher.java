@@ -16,6 +16,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.MemoryOwner;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.Requester;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.WriteCork;
@@ -32,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -49,6 +51,34 @@ final class RequestDispatcher {
         void settle(int index, Reply reply);
     }
 
+    /** A session's {@link Requester#awaitStore}, which is called on any thread. */
+    @FunctionalInterface
+    interface StoreWait {
+        CompletionStage<Boolean> await(
+                RequestBatch batch, Command command, CompletionStage<Void> download);
+    }
+
+    /** The session, as one of its requests sees it. */
+    private final class Sender implements Requester {
+        private final RequestBatch batch;
+        private final Command command;
+
+        Sender(RequestBatch batch, Command command) {
+            this.batch = batch;
+            this.command = command;
+        }
+
+        @Override
+        public boolean isConnected() {
+            return !isLeft && batch.allows(command);
+        }
+
+        @Override
+        public CompletionStage<Boolean> awaitStore(CompletionStage<Void> download) {
+            return storeWait.await(batch, command, download);
+        }
+    }
+
     private final Context context;
     private final ProtocolVerticle.Services services;
     private final DataPlane plane;
@@ -62,6 +92,8 @@ final class RequestDispatcher {
     private final AuthRequests logins;
     private Runnable whenPeer = () -> {};
     private Executor reads = Runnable::run;
+    private StoreWait storeWait =
+            (batch, command, download) -> Requester.IMPATIENT.awaitStore(download);
 
     /** The connection introduced itself as another node's; touched on the event loop only. */
     private boolean isPeer;
@@ -108,6 +140,11 @@ final class RequestDispatcher {
     /** Sets what starts the read-only requests, some of which take long on the event loop. */
     void startReadsWith(Executor executor) {
         reads = executor;
+    }
+
+    /** Sets how requests wait for the object store. Call it before the first one starts. */
+    void awaitStoreWith(StoreWait wait) {
+        storeWait = wait;
     }
 
     /** Whether the connection has a valid token, or needs none. */
@@ -252,32 +289,32 @@ final class RequestDispatcher {
             }
             return;
         }
-        Predicate<Command> isWanted = command -> !isLeft && batch.allows(command);
+        Function<Command, Requester> requesters = command -> new Sender(batch, command);
         if (batch.group == Verb.Group.SHARED_CURSOR && !isPeer) {
             verbs.answerInOrder(
                     onTopics(requests),
-                    isWanted,
+                    requesters,
                     (reply, index) -> deliver(index, reply, settle, afterwards));
             return;
         }
         if (batch.group == Verb.Group.WORK && requests.size() > 1) {
-            WriteCork.around(() -> askAll(requests, Runnable::run, isWanted, settle, afterwards));
+            WriteCork.around(() -> askAll(requests, Runnable::run, requesters, settle, afterwards));
         } else {
             Executor starter = batch.group == Verb.Group.READ_ONLY ? reads : Runnable::run;
-            askAll(requests, starter, isWanted, settle, afterwards);
+            askAll(requests, starter, requesters, settle, afterwards);
         }
     }
 
     private void askAll(
             List<Request> requests,
             Executor starter,
-            Predicate<Command> isWanted,
+            Function<Command, Requester> requesters,
             Settle settle,
             Runnable afterwards) {
         for (int i = 0; i < requests.size(); i++) {
             int index = i;
             Consumer<Reply> answer = reply -> deliver(index, reply, settle, afterwards);
-            starter.execute(() -> ask(requests.get(index), isWanted, answer));
+            starter.execute(() -> ask(requests.get(index), requesters, answer));
         }
     }
 
@@ -307,7 +344,8 @@ final class RequestDispatcher {
                 });
     }
 
-    private void ask(Request request, Predicate<Command> isWanted, Consumer<Reply> answer) {
+    private void ask(
+            Request request, Function<Command, Requester> requesters, Consumer<Reply> answer) {
         if (request instanceof Refusal refusal) {
             answer.accept(refusal.toReply());
             return;
@@ -358,7 +396,7 @@ final class RequestDispatcher {
             case BULK -> BulkRequests.answer((Command.Bulk) command, this::route, answer);
 
             case AUTH -> replyWith(introduce(((Command.Auth) command).token()), answer);
-            default -> verbs.answer(command, isPeer, () -> isWanted.test(command), answer);
+            default -> verbs.answer(command, isPeer, requesters.apply(command), answer);
         }
     }
 

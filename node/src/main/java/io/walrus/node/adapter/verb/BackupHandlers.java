@@ -145,7 +145,12 @@ public final class BackupHandlers implements VerbTable.Feature {
 
     private CompletionStage<JsonObject> hash(
             StoredSegment segment, BackupCommand.Digest range, Call<?> call) {
-        return dumps.digest(segment, range.offset(), range.count(), call.isForwarded())
+        return dumps.digest(
+                        segment,
+                        range.offset(),
+                        range.count(),
+                        call.isForwarded(),
+                        call.requester())
                 .thenApply(digest -> JsonObject.of("sha256", digest));
     }
 

@@ -7,6 +7,7 @@ import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.Requester;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandParser;
@@ -20,7 +21,6 @@ import io.walrus.protocol.TopicName;
 import io.walrus.protocol.Verb;
 import java.util.EnumSet;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -63,30 +63,30 @@ public final class ClientRequests {
     }
 
     /** Answers a client's request other than an append, REGISTER or STATE. */
-    void ask(Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+    void ask(Command.OnTopic sent, Requester requester, Consumer<Reply> answer) {
         if (sent.unpinned() instanceof GroupCommand.OfSettings set) {
-            checkDeadLetters(set.settings(), answer, () -> route(sent, isConnected, answer));
+            checkDeadLetters(set.settings(), answer, () -> route(sent, requester, answer));
         } else {
-            route(sent, isConnected, answer);
+            route(sent, requester, answer);
         }
     }
 
-    private void route(Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+    private void route(Command.OnTopic sent, Requester requester, Consumer<Reply> answer) {
         String name = sent.topic();
         if (TopicName.hasPartition(name)) {
-            askPartition(sent, isConnected, answer);
+            askPartition(sent, requester, answer);
         } else if (isTopicWide(sent)) {
-            handlers.ask(sent, false, isConnected, answer);
+            handlers.ask(sent, false, requester, answer);
         } else if (sent instanceof PinnedCommand pinned
                 && metadata.view().mayAppearLater(pinned.topicId())) {
             // The client knows a later topic of that name, which may have other partitions.
             Stages.onComplete(
                     Refusals.caughtUp(metadata),
-                    current -> askTopic(sent, isConnected, answer),
+                    current -> askTopic(sent, requester, answer),
                     failure -> answer.accept(Refusals.of(failure)));
         } else {
             router.whenKnown(
-                    name, Answer.of(answer)::refuse, () -> askTopic(sent, isConnected, answer));
+                    name, Answer.of(answer)::refuse, () -> askTopic(sent, requester, answer));
         }
     }
 
@@ -95,8 +95,7 @@ public final class ClientRequests {
                 || (sent.unpinned() instanceof PreviewCommand preview && preview.isTopicWide());
     }
 
-    private void askPartition(
-            Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+    private void askPartition(Command.OnTopic sent, Requester requester, Consumer<Reply> answer) {
         String name = sent.topic();
         if (isTopicWide(sent)) {
             answer.accept(
@@ -110,23 +109,22 @@ public final class ClientRequests {
         handlers.ask(
                 stored.equals(name) ? sent : CommandParser.withTopic(sent, stored),
                 false,
-                isConnected,
+                requester,
                 answer);
     }
 
-    private void askTopic(
-            Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+    private void askTopic(Command.OnTopic sent, Requester requester, Consumer<Reply> answer) {
         TopicMetadata topic = metadata.view().topics().get(sent.topic());
         if (topic == null) {
             answer.accept(Reply.Err.unknownTopic(sent.topic()));
         } else if (isForAnotherTopic(sent, topic)) {
-            handlers.ask(sent, false, isConnected, answer);
+            handlers.ask(sent, false, requester, answer);
         } else if (topic.partitions() > 1) {
-            wholeTopics.answer(sent, isConnected, answer);
+            wholeTopics.answer(sent, requester, answer);
         } else if (sent.waitMillis() > 0) {
-            waitUnlessGrown(sent, isConnected, answer);
+            waitUnlessGrown(sent, requester, answer);
         } else {
-            handlers.ask(sent, false, isConnected, answer);
+            handlers.ask(sent, false, requester, answer);
         }
     }
 
@@ -139,15 +137,15 @@ public final class ClientRequests {
 
     /** A long poll ends when its topic grows, since it would miss the entries of new partitions. */
     private void waitUnlessGrown(
-            Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+            Command.OnTopic sent, Requester requester, Consumer<Reply> answer) {
         String topic = sent.topic();
         handlers.ask(
                 sent,
                 false,
-                () -> isConnected.getAsBoolean() && partitionCount(topic) == 1,
+                () -> requester.isConnected() && partitionCount(topic) == 1,
                 reply -> {
                     if (reply instanceof Reply.Empty && partitionCount(topic) > 1) {
-                        wholeTopics.answerGrown(sent, isConnected, answer);
+                        wholeTopics.answerGrown(sent, requester, answer);
                     } else {
                         answer.accept(reply);
                     }

@@ -3,6 +3,7 @@ package io.walrus.node.adapter.verb;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.Requester;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
@@ -13,10 +14,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
-import java.util.function.Predicate;
 
 /**
  * Answers the native verbs of the data plane, other than appends, with their replies. Any thread
@@ -37,10 +37,9 @@ public final class NativeVerbs {
      * Answers one request, once, on any thread.
      *
      * @param isPeer whether another node sent it, which names stored partitions instead of topics
-     * @param isConnected whether the sender still waits for the reply, asked on any thread
      */
     public void answer(
-            Command command, boolean isPeer, BooleanSupplier isConnected, Consumer<Reply> answer) {
+            Command command, boolean isPeer, Requester requester, Consumer<Reply> answer) {
         VerbTable.NodeHandler<Command> unrouted =
                 handlers.table().unroutedHandlerOf(command.verb());
         if (unrouted != null) {
@@ -50,9 +49,9 @@ public final class NativeVerbs {
                     answer,
                     failure -> answer.accept(Refusals.of(failure)));
         } else if (isPeer) {
-            handlers.ask((Command.OnTopic) command, true, isConnected, answer);
+            handlers.ask((Command.OnTopic) command, true, requester, answer);
         } else {
-            clients.ask((Command.OnTopic) command, isConnected, answer);
+            clients.ask((Command.OnTopic) command, requester, answer);
         }
     }
 
@@ -91,15 +90,15 @@ public final class NativeVerbs {
      * Answers reads of shared cursors (GET, GETB, PEEK) that one client sent together, in order for
      * each topic, also while one of them waits for a leader.
      *
-     * @param isWanted whether the sender still waits for a request, and may have its entries
+     * @param requesters returns who waits for a request
      * @param answers gets each reply with the index of its request
      */
     public void answerInOrder(
             List<Command.OnTopic> commands,
-            Predicate<Command> isWanted,
+            Function<Command, Requester> requesters,
             ObjIntConsumer<Reply> answers) {
         BiConsumer<Command.OnTopic, Consumer<Reply>> cursor =
-                (command, answer) -> clients.ask(command, () -> isWanted.test(command), answer);
+                (command, answer) -> clients.ask(command, requesters.apply(command), answer);
         var readsByTopic = new LinkedHashMap<String, OrderedReads>();
         for (int i = 0; i < commands.size(); i++) {
             Command.OnTopic command = commands.get(i);

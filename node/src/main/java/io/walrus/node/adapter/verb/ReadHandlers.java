@@ -314,7 +314,7 @@ public final class ReadHandlers implements VerbTable.Feature {
             return;
         }
         if (topic.isSuperseded(find.segment(), 0)) {
-            call.completeWith(findInMerged(topic, find, call.isForwarded()));
+            call.completeWith(findInMerged(topic, find, call));
             return;
         }
         call.inSegment(
@@ -337,12 +337,17 @@ public final class ReadHandlers implements VerbTable.Feature {
     }
 
     private CompletionStage<Reply> findInMerged(
-            TopicMetadata topic, Command.Find find, boolean isForwarded) {
+            TopicMetadata topic, Command.Find find, Call<Reply> call) {
         if (SegmentDumps.verbatimPart(topic, find.segment()).isEmpty()) {
             return CompletableFuture.completedStage(findInCheckpoint(topic, find));
         }
         var mark = new ProducerSequence(find.producer(), find.sequence());
-        return dumps.search(StoredTopic.of(topic).segment(find.segment()), 0, mark, isForwarded)
+        return dumps.search(
+                        StoredTopic.of(topic).segment(find.segment()),
+                        0,
+                        mark,
+                        call.isForwarded(),
+                        call.requester())
                 .thenApply(offset -> found(find, offset));
     }
 

@@ -4,10 +4,10 @@ import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.routing.PeerCall;
 import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.routing.Router;
+import io.walrus.node.task.Requester;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -27,9 +27,9 @@ public final class RequestHandlers {
     public void ask(
             Command.OnTopic command,
             boolean isForwarded,
-            BooleanSupplier isConnected,
+            Requester requester,
             Consumer<Reply> answer) {
-        router.ask(command, table.routeOf(command.verb()), isForwarded, isConnected, answer);
+        router.ask(command, table.routeOf(command.verb()), isForwarded, requester, answer);
     }
 
     /** Answers one part of a request that covers several partitions. */

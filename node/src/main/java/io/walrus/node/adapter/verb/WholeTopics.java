@@ -8,6 +8,7 @@ import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.PartitionTurns;
 import io.walrus.node.routing.Router;
 import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.node.task.Requester;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandParser;
@@ -22,7 +23,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -51,7 +51,7 @@ final class WholeTopics {
         this.groups = new WholeTopicGroups(handlers, metadata);
     }
 
-    void answer(Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+    void answer(Command.OnTopic sent, Requester requester, Consumer<Reply> answer) {
         var command = (Command.OnTopic) sent.unpinned();
         List<TopicMetadata> partitions = metadata.view().partitionsOf(sent.topic());
         if (partitions.isEmpty()) {
@@ -59,10 +59,10 @@ final class WholeTopics {
         } else if (command instanceof Command.Get
                 || command instanceof Command.GetBatch
                 || command instanceof Command.GetCounted) {
-            take(command, partitions, isConnected, answer);
+            take(command, partitions, requester, answer);
         } else if (command instanceof RecordCommand.WaitAny
                 || (command instanceof Command.Wait wait && wait.isAtSharedCursor())) {
-            waits.awaitAny(partitions, router.request(command, isConnected, answer));
+            waits.awaitAny(partitions, router.request(command, requester, answer));
         } else if (WholeTopicGroups.covers(command)) {
             groups.answer(sent, answer);
         } else if (command instanceof Command.Roll
@@ -87,11 +87,11 @@ final class WholeTopics {
     }
 
     /** Answers a long poll that has ended because its topic grew, without waiting any longer. */
-    void answerGrown(Command.OnTopic sent, BooleanSupplier isConnected, Consumer<Reply> answer) {
+    void answerGrown(Command.OnTopic sent, Requester requester, Consumer<Reply> answer) {
         if (sent.unpinned() instanceof Command.Wait wait && wait.isAtSharedCursor()) {
             answer.accept(Reply.ok());
         } else {
-            answer(sent, isConnected, answer);
+            answer(sent, requester, answer);
         }
     }
 
@@ -103,11 +103,11 @@ final class WholeTopics {
     private void take(
             Command.OnTopic get,
             List<TopicMetadata> partitions,
-            BooleanSupplier isConnected,
+            Requester requester,
             Consumer<Reply> answer) {
         var inTurn = new ArrayList<>(partitions);
         Collections.rotate(inTurn, -readTurns.next(get.topic(), partitions.size()));
-        new Take(get, inTurn.iterator(), isConnected, answer).rounds.request();
+        new Take(get, inTurn.iterator(), requester, answer).rounds.request();
     }
 
     /** Fails with the first error, if there is one, and then asks no further partitions. */
@@ -118,9 +118,9 @@ final class WholeTopics {
     }
 
     private CompletableFuture<Reply> ask(
-            Command.OnTopic command, TopicMetadata partition, BooleanSupplier isConnected) {
+            Command.OnTopic command, TopicMetadata partition, Requester requester) {
         var reply = new CompletableFuture<Reply>();
-        handlers.ask(pinned(command, partition), false, isConnected, reply::complete);
+        handlers.ask(pinned(command, partition), false, requester, reply::complete);
         return reply;
     }
 
@@ -133,23 +133,23 @@ final class WholeTopics {
     private final class Take {
         private final Command.OnTopic get;
         private final Iterator<TopicMetadata> partitions;
-        private final BooleanSupplier isConnected;
+        private final Requester requester;
         private final Consumer<Reply> answer;
         private final SerialTask rounds = new SerialTask(this::askNext);
 
         Take(
                 Command.OnTopic get,
                 Iterator<TopicMetadata> partitions,
-                BooleanSupplier isConnected,
+                Requester requester,
                 Consumer<Reply> answer) {
             this.get = get;
             this.partitions = partitions;
-            this.isConnected = isConnected;
+            this.requester = requester;
             this.answer = answer;
         }
 
         private CompletionStage<Void> askNext() {
-            return ask(get, partitions.next(), isConnected)
+            return ask(get, partitions.next(), requester)
                     .thenAccept(
                             reply -> {
                                 if (reply instanceof Reply.Empty && partitions.hasNext()) {

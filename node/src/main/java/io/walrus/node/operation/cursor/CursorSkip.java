@@ -121,14 +121,21 @@ public final class CursorSkip {
         return next;
     }
 
-    /** Whether the rest of a segment is known to have no entries; false if it cannot be read. */
+    /**
+     * Whether the rest of a segment is known to have no entries; false if it cannot be read. A
+     * download fails it, so that the request waits without holding the cursor.
+     */
     private CompletionStage<Boolean> hasOnlyHoles(
             TopicMetadata topic, SegmentMetadata known, long from) {
         StoredSegment segment = StoredSegment.of(topic, known.number());
         var first = new FirstAppendTime(RecordSink.Isolation.COMMITTED);
-        return ColdReadException.retrying(() -> reads.read(segment, from, false, first))
+        return reads.read(segment, from, false, first)
                 .thenApply(rest -> rest.count() == 0 && rest.stop() == Stop.END_OF_SEGMENT)
-                .exceptionally(unreadable -> false);
+                .exceptionallyCompose(
+                        failure ->
+                                ColdReadException.downloadOf(failure).isPresent()
+                                        ? CompletableFuture.failedStage(failure)
+                                        : CompletableFuture.completedStage(false));
     }
 
     private CompletionStage<CursorPosition> moveTo(

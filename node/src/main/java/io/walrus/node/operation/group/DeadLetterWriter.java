@@ -4,6 +4,7 @@ import io.walrus.client.DeadLetter;
 import io.walrus.node.operation.group.GroupChange.Kind;
 import io.walrus.node.operation.group.PlaceReader.Found;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.SerialTask;
@@ -156,7 +157,8 @@ final class DeadLetterWriter {
                         batch.stream()
                                 .filter(entry -> entry.isClaimedIn(state))
                                 .forEach(entry -> claimed.put(entry.place(), entry)));
-        return reader.read(List.copyOf(claimed.keySet()), EntrySource.BYTES_MAX)
+        return ColdReadException.retrying(
+                        () -> reader.read(List.copyOf(claimed.keySet()), EntrySource.BYTES_MAX))
                 .thenCompose(found -> store.confirmed().thenApply(current -> found))
                 .thenCompose(
                         found ->

@@ -11,7 +11,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 
 /**
  * One pass over entries whose places may be scattered.
@@ -68,7 +67,8 @@ final class PlaceReader {
     }
 
     /**
-     * Reads the first of the places, and as many others as fit into {@code bytesMax}. Never fails.
+     * Reads the first of the places, and as many others as fit into {@code bytesMax}. It fails only
+     * if the first read needs a download, after which the caller repeats it.
      */
     static CompletionStage<Found> read(EntrySource source, List<Long> places, int bytesMax) {
         var reader = new PlaceReader(source, inReadingOrder(places), bytesMax);
@@ -96,17 +96,16 @@ final class PlaceReader {
         int count = span();
         // Another node applies only the byte limit, so that must also reflect the count.
         long bytes = count == 1 ? 1 : (long) count * Math.max(ENTRY_BYTES_GUESS, largestBytes);
-        Supplier<CompletionStage<ReadBatch>> read =
-                () ->
-                        source.read(
-                                PackedPlace.position(places[next]),
-                                count,
-                                (int) Math.min(bytes, bytesLeft));
-        return (found.size() == 0 ? ColdReadException.retrying(read) : read.get())
+        return source.read(
+                        PackedPlace.position(places[next]), count, (int) Math.min(bytes, bytesLeft))
                 .handle(
                         (result, failure) -> {
                             if (failure == null) {
                                 collect(result);
+                            } else if (found.size() == 0
+                                    && ColdReadException.downloadOf(failure).isPresent()) {
+                                isCutShort = true;
+                                done.completeExceptionally(failure);
                             } else if (!found.entries().isEmpty()
                                     && ColdReadException.downloadOf(failure).isPresent()) {
                                 isCutShort = true;

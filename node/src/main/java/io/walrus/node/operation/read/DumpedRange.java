@@ -7,6 +7,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.storage.read.CopyReads;
 import io.walrus.node.storage.read.RecordSink;
+import io.walrus.node.task.Requester;
 import io.walrus.protocol.DumpedHoles;
 import io.walrus.protocol.ErrorCode;
 import java.nio.ByteBuffer;
@@ -55,11 +56,11 @@ final class DumpedRange implements RecordSink {
     }
 
     /** Reads to the end of the range, or until it has found more than this many entries. */
-    CompletionStage<Void> readAll(long entriesMax) {
+    CompletionStage<Void> readAll(long entriesMax, Requester requester) {
         return next == end || entries > entriesMax
                 ? CompletableFuture.completedStage(null)
-                : ColdReadException.retrying(this::readSome)
-                        .thenCompose(some -> readAll(entriesMax));
+                : ColdReadException.retrying(requester, this::readSome)
+                        .thenCompose(some -> readAll(entriesMax, requester));
     }
 
     /** Passes on at least one entry, or the hole that ends the range. */

@@ -9,7 +9,9 @@ import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.node.task.Requester;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.report.EntryCount;
 import java.nio.ByteBuffer;
@@ -74,19 +76,23 @@ public final class EntryCounter {
     /**
      * Counts the entries from a topic offset to the end of a range. Completes within a second, and
      * never fails.
+     *
+     * @param requester gets the upper bound if it cannot wait for a download. The count then
+     *     continues, for the next request
      */
     public CompletionStage<EntryCount> count(
-            TopicMetadata topic, ReadableEntries range, long from) {
+            TopicMetadata topic, ReadableEntries range, long from, Requester requester) {
         long bound = range.lagAt(from);
         boolean isExact = bound == 0 || !TopicReads.mayHaveHoles(topic);
         if (isExact || running.get() >= RUNNING_MAX) {
             return CompletableFuture.completedStage(new EntryCount(bound, isExact));
         }
         running.incrementAndGet();
-        var run = new Run(topic, range, Math.max(from, range.start()));
+        var run = new Run(topic, range, Math.max(from, range.start()), requester);
         Runnable cancel = scheduler.scheduleTimeout(WAIT_MILLIS, () -> run.finish(false));
         run.enqueue();
-        return run.result.whenComplete((count, failure) -> cancel.run());
+        Stages.onSuccess(run.ended, ended -> cancel.run());
+        return run.result;
     }
 
     private synchronized Progress recall(Key key, long end) {
@@ -104,6 +110,8 @@ public final class EntryCounter {
     /** One count. Its steps follow each other, and the timer may finish it at any time. */
     private final class Run implements RecordSink {
         private final CompletableFuture<EntryCount> result = new CompletableFuture<>();
+        private final CompletableFuture<Void> ended = new CompletableFuture<>();
+        private final Requester requester;
         private final TopicMetadata topic;
         private final ReadableEntries range;
         private final Key key;
@@ -113,7 +121,8 @@ public final class EntryCounter {
         private long segmentBase;
         private long stepBytes;
 
-        Run(TopicMetadata topic, ReadableEntries range, long from) {
+        Run(TopicMetadata topic, ReadableEntries range, long from, Requester requester) {
+            this.requester = requester;
             this.topic = topic;
             this.range = range;
             this.key = Key.of(topic, from);
@@ -125,13 +134,15 @@ public final class EntryCounter {
 
         void enqueue() {
             var unused =
-                    ColdReadException.retrying(() -> steps.run(this::step))
+                    ColdReadException.retrying(
+                                    Requester.of(() -> true, this::awaitStore),
+                                    () -> steps.run(this::step))
                             .whenComplete(
                                     (done, failure) -> {
                                         if (failure != null) {
                                             finish(false);
                                         }
-                                        if (result.isDone()) {
+                                        if (ended.isDone()) {
                                             running.decrementAndGet();
                                         } else {
                                             enqueue();
@@ -139,7 +150,23 @@ public final class EntryCounter {
                                     });
         }
 
+        private CompletionStage<Boolean> awaitStore(CompletionStage<Void> download) {
+            Stages.onSuccess(
+                    requester.awaitStore(download),
+                    resumes -> {
+                        if (!resumes) {
+                            answer(false);
+                        }
+                    });
+            return download.thenApply(arrived -> true);
+        }
+
         void finish(boolean isExact) {
+            ended.complete(null);
+            answer(isExact);
+        }
+
+        private void answer(boolean isExact) {
             Progress reached = progress;
             long entries = reached.entries() + range.lagAt(reached.next());
             result.complete(new EntryCount(Math.min(entries, range.lagAt(key.from())), isExact));
@@ -152,7 +179,7 @@ public final class EntryCounter {
             } else if (isExhausted()) {
                 finish(false);
             }
-            if (result.isDone()) {
+            if (ended.isDone()) {
                 return CompletableFuture.completedStage(null);
             }
             stepBytes = 0;

@@ -12,6 +12,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import java.util.Optional;
 
 /** The errors for a segment that cannot be read. */
 public final class ReadErrors {
@@ -36,7 +37,7 @@ public final class ReadErrors {
      */
     public static Reply.Err lost(SegmentId segment, SegmentMetadata known) {
         if (known.isGivenUp()) {
-            return givenUp(segment, known.loss());
+            return givenUp(segment, Optional.of(known));
         }
         if (known.isOffloaded()) {
             RemoteCopy copy = known.remote().orElseThrow();
@@ -75,15 +76,19 @@ public final class ReadErrors {
                                 acceptLoss(segment.topic())));
     }
 
-    static Reply.Err givenUp(SegmentId segment, Loss loss) {
+    static Reply.Err givenUp(SegmentId segment, Optional<SegmentMetadata> known) {
+        String where =
+                known.flatMap(SegmentMetadata::remote).isPresent()
+                        ? "from the object store"
+                        : "with its nodes";
         String advice =
-                loss == Loss.SKIPPED
+                known.filter(row -> row.loss() == Loss.SKIPPED).isPresent()
                         ? ""
                         : ". To move all readers past it, run " + acceptLoss(segment.topic());
         return new Reply.Err(
                 ErrorCode.GONE,
-                "segment %d of %s was lost with its nodes, and an operator has given it up%s"
-                        .formatted(segment.number(), segment.topic(), advice));
+                "segment %d of %s was lost %s, and an operator has given it up%s"
+                        .formatted(segment.number(), segment.topic(), where, advice));
     }
 
     /** The command that gives up the missing segments of a partition, in quotes. */

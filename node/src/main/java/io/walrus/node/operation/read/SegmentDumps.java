@@ -17,6 +17,7 @@ import io.walrus.node.storage.read.CopyReads;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.read.RecordSink;
+import io.walrus.node.task.Requester;
 import io.walrus.node.task.SharedRounds;
 import io.walrus.protocol.DumpedHoles;
 import io.walrus.protocol.EntriesDigest;
@@ -86,15 +87,20 @@ public final class SegmentDumps {
 
     /** Returns the SHA-256 digest of a range. */
     public CompletionStage<String> digest(
-            StoredSegment segment, long offset, long count, boolean isForwarded) {
+            StoredSegment segment,
+            long offset,
+            long count,
+            boolean isForwarded,
+            Requester requester) {
         return whereStored(
                 segment,
-                () -> digestStored(segment, offset, count, isForwarded),
+                () -> digestStored(segment, offset, count, isForwarded, requester),
                 (merged, part) -> {
                     long left = Math.min(count, part.count().orElseThrow() - offset);
                     return left <= 0
                             ? CompletableFuture.completedStage(new EntriesDigest().finish())
-                            : digestStored(merged, part.start() + offset, left, isForwarded);
+                            : digestStored(
+                                    merged, part.start() + offset, left, isForwarded, requester);
                 });
     }
 
@@ -133,18 +139,34 @@ public final class SegmentDumps {
 
     /** Searches a sealed segment without holes for a numbered entry, from an offset on. */
     public CompletionStage<OptionalLong> search(
-            StoredSegment segment, long from, ProducerSequence mark, boolean isForwarded) {
-        return ColdReadException.retrying(() -> dump(segment, from, READ_BYTES, isForwarded))
+            StoredSegment segment,
+            long from,
+            ProducerSequence mark,
+            boolean isForwarded,
+            Requester requester) {
+        return ColdReadException.retrying(
+                        requester, () -> dump(segment, from, READ_BYTES, isForwarded))
                 .thenCompose(
                         found ->
-                                found.map(some -> searchIn(some, segment, mark, isForwarded))
+                                found.map(
+                                                some ->
+                                                        searchIn(
+                                                                some,
+                                                                segment,
+                                                                mark,
+                                                                isForwarded,
+                                                                requester))
                                         .orElse(
                                                 CompletableFuture.completedStage(
                                                         OptionalLong.empty())));
     }
 
     private CompletionStage<OptionalLong> searchIn(
-            Dumped some, StoredSegment segment, ProducerSequence mark, boolean isForwarded) {
+            Dumped some,
+            StoredSegment segment,
+            ProducerSequence mark,
+            boolean isForwarded,
+            Requester requester) {
         long offset = some.nextOffset() - some.entries().size();
         for (Buffer entry : some.entries()) {
             ProducerSequence stored =
@@ -154,7 +176,7 @@ public final class SegmentDumps {
             }
             offset++;
         }
-        return search(segment, offset, mark, isForwarded);
+        return search(segment, offset, mark, isForwarded, requester);
     }
 
     /**
@@ -209,21 +231,27 @@ public final class SegmentDumps {
     }
 
     private CompletionStage<String> digestStored(
-            StoredSegment segment, long offset, long count, boolean isForwarded) {
+            StoredSegment segment,
+            long offset,
+            long count,
+            boolean isForwarded,
+            Requester requester) {
         return ask(
                 segment,
                 PeerQuestion.digest(segment, offset, count),
                 isForwarded,
                 new EntriesDigest().finish(),
-                (copy, end) -> digestHere(copy, segment, offset, Math.min(end, offset + count)));
+                (copy, end) ->
+                        digestHere(
+                                copy, segment, offset, Math.min(end, offset + count), requester));
     }
 
     private CompletionStage<String> digestHere(
-            CopyReads copy, StoredSegment segment, long offset, long end) {
+            CopyReads copy, StoredSegment segment, long offset, long end, Requester requester) {
         var digest = new EntriesDigest();
         long from = Math.min(offset, end);
         return new DumpedRange(copy, segment, from, end, READ_BYTES, digest::add)
-                .readAll(DIGEST_ENTRIES_MAX)
+                .readAll(DIGEST_ENTRIES_MAX, requester)
                 .thenApply(read -> digest.finish());
     }
 

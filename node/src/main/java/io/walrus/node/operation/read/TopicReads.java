@@ -181,8 +181,8 @@ public final class TopicReads {
                         ? topic.segmentBefore(next).orElseThrow().number()
                         : next - 1;
         // The segment may have been given up after the caller took its view of the topic.
-        Loss loss = topic.segment(number).map(SegmentMetadata::loss).orElse(Loss.GIVEN_UP);
-        throw new RefusedException(ReadErrors.givenUp(new SegmentId(topic.name(), number), loss));
+        throw new RefusedException(
+                ReadErrors.givenUp(new SegmentId(topic.name(), number), topic.segment(number)));
     }
 
     /** The first place of a topic at or after a time; see {@link TimeSearch}. */

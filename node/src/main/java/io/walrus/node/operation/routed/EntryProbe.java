@@ -25,6 +25,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -212,7 +213,10 @@ public final class EntryProbe {
 
         @Override
         public void done(List<Buffer> entries, Throwable failure) {
-            if (failure != null) {
+            if (ColdReadException.isCauseOf(failure)) {
+                // As at a place, a sealed segment counts as an entry without being read.
+                found.complete(true);
+            } else if (failure != null) {
                 found.completeExceptionally(failure);
             } else {
                 found.complete(!entries.isEmpty());

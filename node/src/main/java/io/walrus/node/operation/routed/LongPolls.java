@@ -159,7 +159,7 @@ public final class LongPolls {
                 request.waitMillis(),
                 now + leaderNanos,
                 request.isForwarded(),
-                () -> !request.isConnected().getAsBoolean() || isOver.getAsBoolean());
+                () -> !request.requester().isConnected() || isOver.getAsBoolean());
     }
 
     /** The share of the limit on places that is in use. */

@@ -28,6 +28,7 @@ import io.walrus.node.segment.retention.TopicSizes;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.task.Requester;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.report.EntryCount;
 import io.walrus.report.GroupReport;
@@ -113,7 +114,7 @@ public final class RoutedDataPlane implements DataPlane {
                         remote.codec(),
                         PeerCalls.READ_SIZE,
                         (topic, call) -> local().reads.page(topic, from, call));
-        return router.call(remote, route, isWanted).thenApply(PeerCalls::pageOf);
+        return router.call(remote, route, isWanted::getAsBoolean).thenApply(PeerCalls::pageOf);
     }
 
     @Override
@@ -139,7 +140,9 @@ public final class RoutedDataPlane implements DataPlane {
     public CompletionStage<Long> lag(
             TopicMetadata partition, ReadableEntries entries, long topicOffset) {
         TopicMetadata latest = StoredTopic.of(partition).knownIn(metadata.view()).orElse(partition);
-        return counter.count(latest, entries, topicOffset).thenApply(EntryCount::entries);
+        // A report may be on a connection between nodes, which many clients share.
+        return counter.count(latest, entries, topicOffset, Requester.IMPATIENT)
+                .thenApply(EntryCount::entries);
     }
 
     @Override
@@ -168,15 +171,19 @@ public final class RoutedDataPlane implements DataPlane {
 
     @Override
     public CompletionStage<Optional<IndexedTimestamp>> timestampIn(
-            StoredSegment segment, long offset, long epochMillis) {
+            StoredSegment segment, long offset, long epochMillis, Requester requester) {
         if (metadata.view().featureLevel() < FeatureLevel.RECOVERY) {
             return CompletableFuture.completedStage(Optional.empty());
         }
-        return router.call(
-                segment.topic(),
-                PeerCalls.timestampIn(segment, offset, epochMillis),
-                (topic, call) ->
-                        local().reads.timestampIn(topic, segment, offset, epochMillis, call));
+        var remote = PeerCalls.timestampIn(segment, offset, epochMillis).pinned(segment.topic(), 0);
+        var route =
+                new Route<>(
+                        remote.codec(),
+                        ReplySize.SMALL,
+                        (topic, call) ->
+                                local().reads
+                                        .timestampIn(topic, segment, offset, epochMillis, call));
+        return router.call(remote, route, requester);
     }
 
     @Override

@@ -124,7 +124,7 @@ public final class RoutedOffsets {
                 reads.endOf(new SegmentId(topic.name(), topic.lastSegment().number()))
                         .thenApply(open -> TopicOffsets.readable(topic, segment -> open))
                         .thenApply(all -> all.withOffsets(all.start(), Math.min(all.end(), to)))
-                        .thenCompose(range -> counter.count(topic, range, from)));
+                        .thenCompose(range -> counter.count(topic, range, from, call.requester())));
     }
 
     /** Only the holder of the lease knows that the topic does not continue in a later segment. */

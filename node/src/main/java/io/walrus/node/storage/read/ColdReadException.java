@@ -2,9 +2,10 @@ package io.walrus.node.storage.read;
 
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Failures;
+import io.walrus.node.task.Requester;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -59,21 +60,27 @@ public final class ColdReadException extends RuntimeException {
                 : Optional.empty();
     }
 
-    /** Repeats a read after each download that it needs. */
+    /** Repeats a read after each download that it needs. No connection may wait for it. */
     public static <T> CompletionStage<T> retrying(Supplier<CompletionStage<T>> read) {
-        return retrying(read, WAITS_MAX);
+        return retrying(() -> true, read);
+    }
+
+    /** Likewise, for a request, which keeps its latest failure if it has to give way. */
+    public static <T> CompletionStage<T> retrying(
+            Requester requester, Supplier<CompletionStage<T>> read) {
+        return retrying(requester, read, WAITS_MAX);
     }
 
     private static <T> CompletionStage<T> retrying(
-            Supplier<CompletionStage<T>> read, int waitsLeft) {
-        return read.get()
-                .exceptionallyCompose(
-                        failure -> {
-                            Optional<CompletionStage<Void>> awaited = downloadOf(failure);
-                            return awaited.isEmpty() || waitsLeft == 0
-                                    ? CompletableFuture.failedStage(failure)
-                                    : awaited.get()
-                                            .thenCompose(ended -> retrying(read, waitsLeft - 1));
-                        });
+            Requester requester, Supplier<CompletionStage<T>> read, int waitsLeft) {
+        CompletionStage<T> attempt = read.get();
+        Function<Boolean, CompletionStage<T>> next =
+                resumes -> resumes ? retrying(requester, read, waitsLeft - 1) : attempt;
+        return attempt.exceptionallyCompose(
+                failure ->
+                        downloadOf(failure)
+                                .filter(download -> waitsLeft > 0)
+                                .map(download -> requester.awaitStore(download).thenCompose(next))
+                                .orElse(attempt));
     }
 }

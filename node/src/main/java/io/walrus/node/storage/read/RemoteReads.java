@@ -40,8 +40,8 @@ import java.util.function.Function;
  *
  * <p>A worker reads only ranges that have arrived. If it lacks one, it requests the download and
  * fails with a {@link ColdReadException}, so neither a thread nor a reply's memory waits for the
- * store. Searches hold nothing, and therefore repeat themselves. Each attempt uses one view, which
- * keeps a segment consistent with the outcomes of its transactions.
+ * store. The caller decides whether it can wait. Each attempt uses one view, which keeps a segment
+ * consistent with the outcomes of its transactions.
  */
 public final class RemoteReads implements CopyReads {
 
@@ -54,6 +54,9 @@ public final class RemoteReads implements CopyReads {
      * cache.
      */
     private record Holes(long end) implements DescriptionCache.Item {}
+
+    /** A search for a numbered entry, which likewise resumes after each download. */
+    private record Scan(StoredSegment segment, ProducerSequence mark) {}
 
     private record NextEntry(long offset) implements DescriptionCache.Item {}
 
@@ -86,30 +89,30 @@ public final class RemoteReads implements CopyReads {
 
     @Override
     public CompletionStage<Long> offsetAtTime(StoredSegment segment, long epochMillis) {
-        return search(segment, copy -> copy.offsetAtTime(epochMillis));
+        return attempt(segment, copy -> copy.offsetAtTime(epochMillis));
     }
 
     @Override
     public CompletionStage<OptionalLong> offsetAtTimestamp(
             StoredSegment segment, long fromOffset, long timestampMillis) {
-        return search(
+        return attempt(
                 segment,
                 copy -> OptionalLong.of(copy.offsetAtTimestamp(fromOffset, timestampMillis)));
     }
 
     @Override
     public CompletionStage<OptionalLong> maxTimestamp(StoredSegment segment, long fromOffset) {
-        return search(segment, copy -> OptionalLong.of(copy.maxTimestamp(fromOffset)));
+        return attempt(segment, copy -> OptionalLong.of(copy.maxTimestamp(fromOffset)));
     }
 
     /** The producers and transactions of a segment that was neither merged nor folded. */
     public CompletionStage<SegmentSummary> summary(StoredSegment segment) {
-        return search(segment, Attempt::summary);
+        return withDownloads(segment, Attempt::summary);
     }
 
     @Override
     public CompletionStage<OptionalLong> find(StoredSegment segment, ProducerSequence mark) {
-        return search(
+        return attempt(
                         segment,
                         copy -> ProducerHistoryFormat.decode(copy.summary().producers().getBytes()))
                 .thenCompose(
@@ -118,16 +121,23 @@ public final class RemoteReads implements CopyReads {
                                         history,
                                         segment,
                                         mark,
-                                        () -> scan(segment, 0, new MarkSearch(mark))));
+                                        () -> resumeScan(new Scan(segment, mark))));
     }
 
-    private CompletionStage<OptionalLong> scan(StoredSegment segment, long from, MarkSearch sink) {
-        return search(segment, copy -> copy.read(from, sink))
+    private CompletionStage<OptionalLong> resumeScan(Scan scan) {
+        NextEntry reached = cache.find(scan, NextEntry.class, 0);
+        return scan(scan, reached == null ? 0 : reached.offset());
+    }
+
+    private CompletionStage<OptionalLong> scan(Scan scan, long from) {
+        cache.keep(scan, 0, new NextEntry(from), Reload.CHEAP);
+        var sink = new MarkSearch(scan.mark());
+        return attempt(scan.segment(), copy -> copy.read(from, sink))
                 .thenCompose(
                         read ->
                                 sink.found.isPresent() || read.stop() != Stop.LIMIT
                                         ? CompletableFuture.completedStage(sink.found)
-                                        : scan(segment, read.next().offset(), sink));
+                                        : scan(scan, read.next().offset()));
     }
 
     /**
@@ -140,7 +150,7 @@ public final class RemoteReads implements CopyReads {
             return known.offset();
         }
         Stages.onSuccess(
-                search(segment, copy -> copy.read(offset, RecordSink.NOTHING)),
+                withDownloads(segment, copy -> copy.read(offset, RecordSink.NOTHING)),
                 read ->
                         cache.keep(
                                 segment,
@@ -155,7 +165,7 @@ public final class RemoteReads implements CopyReads {
         downloads.close();
     }
 
-    private <T> CompletionStage<T> search(StoredSegment segment, Function<Attempt, T> work) {
+    private <T> CompletionStage<T> withDownloads(StoredSegment segment, Function<Attempt, T> work) {
         return ColdReadException.retrying(() -> attempt(segment, work));
     }
 

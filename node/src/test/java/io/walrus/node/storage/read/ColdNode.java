@@ -70,7 +70,8 @@ final class ColdNode implements AutoCloseable {
         client = connect();
         metadata = NodeFixture.metadataOf(fixture.node());
         Awaitility.await().until(() -> metadata.view().tiering().isPresent());
-        NodeFixture.remoteOf(fixture.node()).wrap(Watched::new);
+        NodeFixture.remoteOf(fixture.node())
+                .wrap(store -> new Watched(store, requests, bytes -> fault.apply(bytes)));
     }
 
     String address() {
@@ -205,12 +206,8 @@ final class ColdNode implements AutoCloseable {
         fixture.close();
     }
 
-    private final class Watched implements ObjectStore {
-        private final ObjectStore store;
-
-        Watched(ObjectStore store) {
-            this.store = store;
-        }
+    /** Counts and disturbs the reads of all objects but the marker. */
+    record Watched(ObjectStore store, AtomicInteger requests, Fault fault) implements ObjectStore {
 
         @Override
         public byte[] read(String key, long position, int length) throws IOException {

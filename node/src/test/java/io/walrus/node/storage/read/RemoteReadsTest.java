@@ -18,6 +18,9 @@ import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientOptions;
+import io.walrus.metadata.GiveUpSegment;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.CliResult;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.storage.remote.Manifest;
@@ -449,6 +452,13 @@ final class RemoteReadsTest {
                                 node.firstObject(topic).getFileName().toString(), "accept-loss");
                 assertThat(node.topic(topic).firstSegment().isUploaded()).isFalse();
             }
+
+            TopicMetadata lost = node.topic("deleted");
+            NodeFixture.metadataOf(node.fixture.node())
+                    .propose(new GiveUpSegment(new SegmentId("deleted", 1), lost.id(), false));
+            Awaitility.await().until(() -> node.topic("deleted").firstSegment().isGivenUp());
+            assertThatThrownBy(() -> await(node.client.read("deleted", START, 100)))
+                    .hasMessageContaining("was lost from the object store");
         }
     }
 
@@ -465,6 +475,26 @@ final class RemoteReadsTest {
             assertThat(await(group.take(AT_ONCE)))
                     .singleElement()
                     .matches(entry -> entry.deliveries() == 2);
+        }
+    }
+
+    @Test
+    void offloadedEntryBecomesADeadLetterAndIsRedrivenFromTheStore(@TempDir Path dir)
+            throws IOException {
+        try (var node = new ColdNode(dir, 256)) {
+            seal(node, TOPIC, "job");
+            TopicGroup group = node.client.group(TOPIC, "workers");
+            await(group.create(new TopicGroupOptions().setDeliveriesMax(1).setDeadLetters("dead")));
+            var taken = await(group.take(AT_ONCE));
+            node.offload(TOPIC);
+
+            await(group.giveBack(taken, 0, "failed"));
+            Awaitility.await().until(() -> await(group.report()).deadLetters() == 1);
+            node.roll("dead");
+            node.offload("dead");
+            await(group.redrive());
+
+            assertThat(await(group.take(new TakeOptions())).get(0).payload()).hasToString("job");
         }
     }
 

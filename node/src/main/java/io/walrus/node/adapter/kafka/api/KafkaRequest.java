@@ -1,11 +1,11 @@
 package io.walrus.node.adapter.kafka.api;
 
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.Requester;
 import io.walrus.node.task.Reservation;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -18,7 +18,7 @@ import org.apache.kafka.common.requests.RequestContext;
  * @param context the header, and the client's address and principal
  * @param rights what the connection may do; each connection has its own instance
  * @param eventLoop the event loop of the connection
- * @param connected whether the client is still connected
+ * @param requester the client's connection
  * @param memory the request's reservation, which owns those of the handler and is closed when the
  *     handler completes
  * @param replyMemory is charged for the reply before it is encoded
@@ -30,7 +30,7 @@ public record KafkaRequest(
         AbstractRequest body,
         KafkaRights rights,
         Executor eventLoop,
-        BooleanSupplier connected,
+        Requester requester,
         Reservation memory,
         KafkaReplyMemory replyMemory,
         Consumer<Boolean> holdsBack) {
@@ -65,6 +65,6 @@ public record KafkaRequest(
     }
 
     public boolean isConnected() {
-        return connected.getAsBoolean();
+        return requester.isConnected();
     }
 }

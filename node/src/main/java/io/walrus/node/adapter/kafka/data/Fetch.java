@@ -74,6 +74,7 @@ final class Fetch {
     private final AtomicBoolean isWaiting = new AtomicBoolean();
 
     private volatile boolean hasNews;
+    private volatile boolean mustGiveWay;
     private boolean isRegistered;
     private int replyBytes;
 
@@ -276,6 +277,7 @@ final class Fetch {
                 TimeUnit.NANOSECONDS.toMillis(deadlineNanos - services.scheduler().nanoTime());
         if (hasEnough()
                 || millisLeft <= 0
+                || mustGiveWay
                 || (fetches.isEmpty() && session == null)
                 || mustNotWait()
                 || fetches.stream().anyMatch(PartitionFetch::isFinished)) {
@@ -368,7 +370,8 @@ final class Fetch {
         SegmentMetadata last = partition.lastSegment();
         long base = last.baseOffset().orElse(Long.MAX_VALUE);
         if (fetch.download().isPresent()) {
-            Stages.onSuccess(fetch.download().get(), ended -> wake());
+            Stages.onSuccess(
+                    request.requester().awaitStore(fetch.download().get()), this::afterDownload);
         } else if (topicOffset < base) {
             if (!fetch.isHeldBack() || !startsTransaction(partition, topicOffset)) {
                 waiter.retrySoon();
@@ -410,6 +413,13 @@ final class Fetch {
                 && services.plane()
                         .watches()
                         .isWatching(last.leaderNode(), partition.name(), last.number(), offset);
+    }
+
+    private void afterDownload(boolean resumes) {
+        if (!resumes) {
+            mustGiveWay = true;
+        }
+        wake();
     }
 
     private void wake() {

@@ -105,7 +105,7 @@ final class FetchSession {
         this.id = id;
         this.usesTopicIds = Fetch.usesTopicIds(first);
         this.rights = first.rights();
-        this.connected = first.connected();
+        this.connected = first.requester()::isConnected;
     }
 
     int id() {

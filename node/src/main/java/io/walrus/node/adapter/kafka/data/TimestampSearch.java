@@ -7,6 +7,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.node.adapter.kafka.api.ClientLibrary;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.operation.read.TopicOffsets;
@@ -21,6 +22,7 @@ import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.storage.read.RecordSink.Isolation;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Requester;
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -101,6 +103,16 @@ final class TimestampSearch {
             TopicMetadata partition, long end, KafkaRequest request) {
         var search = new Search(partition, 0, end, request);
         return search.latest(partition.segments().size() - 1, Optional.empty());
+    }
+
+    /**
+     * Only the Java client is known to retry a search. Others might fail although the store is
+     * healthy.
+     */
+    private static Requester requesterOf(KafkaRequest request) {
+        return ClientLibrary.of(request) == ClientLibrary.JAVA
+                ? request.requester()
+                : request::isConnected;
     }
 
     private static boolean isOffloadedSince(SegmentMetadata segment, long millis) {
@@ -233,7 +245,7 @@ final class TimestampSearch {
             }
             long offset = startOf(segment) - baseOf(segment);
             return services.dataPlane()
-                    .timestampIn(stored(segment), offset, millis)
+                    .timestampIn(stored(segment), offset, millis, requesterOf(request))
                     .exceptionallyCompose(
                             failure ->
                                     segment.isOffloaded()
@@ -341,7 +353,10 @@ final class TimestampSearch {
                     CompletableFuture.completedStage(from)
                             .thenApply(
                                     offset -> TopicOffsets.placeOf(partition, offset).orElseThrow())
-                            .thenCompose(place -> ColdReadException.retrying(() -> readAt(place)))
+                            .thenCompose(
+                                    place ->
+                                            ColdReadException.retrying(
+                                                    requesterOf(request), () -> readAt(place)))
                             .thenAccept(ended -> afterRead(from, ended))
                             .exceptionally(
                                     failure -> {
