@@ -2,6 +2,7 @@ package io.walrus.cli.command;
 
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.input.TimeParser;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryWriter;
@@ -144,13 +145,11 @@ public final class PlaceParser {
 
     /** The topic offset of the place in one partition, whose STATE is given. */
     public long offsetIn(WalrusClient client, String topic, TopicState state) {
-        if (named != null && named.offset() > 0 && isAbridged(state, named.segment())) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
-                    "cannot check the place %s of %s, because its segment is too old; use %d:0, a time or offset:N"
-                            .formatted(named, topic, named.segment()));
-        }
-        Long count = named == null ? null : state.sealedSegments().get(named.segment());
+        // A node that abridges STATE checks the place itself.
+        Long count =
+                named == null || TopicStates.isAbridged(state, named.segment())
+                        ? null
+                        : state.sealedSegments().get(named.segment());
         if (count != null && named.offset() > count) {
             // The topic offset of such a place would be in a later segment.
             throw new CliFailure(
@@ -164,12 +163,5 @@ public final class PlaceParser {
         return Place.FIRST.equals(named)
                 ? 0
                 : ServerConnection.await(client.topicOffset(topic, in(client, topic)));
-    }
-
-    /** Returns whether STATE has only the total count of a run that includes the segment. */
-    private static boolean isAbridged(TopicState state, int segment) {
-        return state.mergedSegments().entrySet().stream()
-                .filter(run -> run.getKey() <= segment && segment <= run.getValue())
-                .anyMatch(run -> !state.sealedSegments().containsKey(run.getValue()));
     }
 }

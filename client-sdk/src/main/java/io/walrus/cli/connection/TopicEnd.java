@@ -82,7 +82,10 @@ public record TopicEnd(Place place, TopicState state) {
         return entries;
     }
 
-    /** So many entries before the end, or the first place if there are fewer. */
+    /**
+     * Returns the place this many entries before the end, or the first place if there are fewer. An
+     * {@linkplain TopicStates#isAbridged abridged} run counts as one segment.
+     */
     public Place back(long entries) {
         long missing = entries;
         Place at = place;

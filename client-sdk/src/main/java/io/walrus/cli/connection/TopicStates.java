@@ -289,6 +289,13 @@ public final class TopicStates {
                 .toList();
     }
 
+    /** Returns whether STATE has only the total count of a run that includes the segment. */
+    public static boolean isAbridged(TopicState state, int segment) {
+        return state.mergedSegments().entrySet().stream()
+                .filter(run -> run.getKey() <= segment && segment <= run.getValue())
+                .anyMatch(run -> !state.sealedSegments().containsKey(run.getValue()));
+    }
+
     /** How many entries the sealed segments of a topic have. */
     public static long sealedEntries(TopicState state) {
         return state.sealedSegments().values().stream().mapToLong(Long::longValue).sum();

@@ -3,6 +3,7 @@ package io.walrus.cli.entry;
 import io.walrus.cli.connection.EntryQueue;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicEnd;
+import io.walrus.cli.connection.TopicStates;
 import io.walrus.client.Place;
 import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.WalrusClient;
@@ -20,7 +21,7 @@ record LastEntries(Place start, long count) {
         boolean hasLosses = !end.state().givenUpSegments().isEmpty();
         if (!hasLosses && !end.state().hasHoles()) {
             Place start = end.back(wanted);
-            return new LastEntries(start, end.entriesFrom(start));
+            return new LastEntries(resolve(connection, name, end, start), end.entriesFrom(start));
         }
         WalrusClient client = connection.client();
         long startOffset = connection.retry(() -> client.offsets(name)).start();
@@ -42,5 +43,17 @@ record LastEntries(Place start, long count) {
             offset = from;
         }
         return found;
+    }
+
+    /** Only a node knows where the segments of an abridged run begin. */
+    private static Place resolve(
+            ServerConnection connection, String name, TopicEnd end, Place place) {
+        if (!TopicStates.isAbridged(end.state(), place.segment())) {
+            return place;
+        }
+        long offset =
+                TopicStates.readable(end.state(), end.place())
+                        .topicOffsetOf(place.segment(), place.offset());
+        return connection.retry(() -> connection.client().locate(name, offset));
     }
 }

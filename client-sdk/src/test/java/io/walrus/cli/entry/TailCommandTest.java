@@ -7,6 +7,7 @@ import io.walrus.cli.CliAtServer;
 import io.walrus.cli.CliRun;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import java.io.IOException;
@@ -75,6 +76,13 @@ public class TailCommandTest extends CliAtServer {
         assertThat(run("tail", "t", "-n", "4").out()).isEqualTo("1:1\n1:2\n3:0\n3:1\n");
         assertThat(run("tail", "t", "-n", "5").out()).startsWith("1:0\n").hasLineCount(5);
         assertThat(run("tail", "t", "-n", "2").out()).isEqualTo("3:0\n3:1\n");
+    }
+
+    @Test
+    void theLastEntriesReachBackIntoARunOfWhichOnlyTheTotalIsKnown() {
+        useServer(TailCommandTest::abridgedRun);
+
+        assertThat(run("tail", "t", "-n", "3").out()).isEqualTo("2:2\n3:0\n3:1\n");
     }
 
     @Test
@@ -244,7 +252,24 @@ public class TailCommandTest extends CliAtServer {
         if (request instanceof Command.State) {
             return new Reply.Json("{\"current_segment\":3,\"sealed_segments\":{\"1\":3,\"2\":0}}");
         }
-        int[] counts = {0, 3, 0, 2};
+        return withCounts(request, 0, 3, 0, 2);
+    }
+
+    /** Segments 1 and 2 are folded, and have three entries each. */
+    private static Reply abridgedRun(Request request) {
+        if (request instanceof Command.State) {
+            return new Reply.Json(
+                    "{\"current_segment\":3,\"sealed_segments\":{\"1\":6},\"merged_segments\":{\"1\":2}}");
+        }
+        if (request instanceof RecordCommand.Locate locate) {
+            return new Reply.Place(1 + (int) locate.topicOffset() / 3, locate.topicOffset() % 3);
+        }
+        return request instanceof Command.OnRecords
+                ? new Reply.Err(ErrorCode.NO_COMMAND, "no such command")
+                : withCounts(request, 0, 3, 3, 2);
+    }
+
+    private static Reply withCounts(Request request, int... counts) {
         if (request instanceof Command.PlaceAt) {
             return new Reply.Place(3, counts[3]);
         }

@@ -6,8 +6,10 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.remote.ObjectKey;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -274,6 +276,28 @@ final class ScriptedTieringTest {
 
                     tiered.checks.awaitSettled();
                     tiered.assertEveryNodeReadsAll();
+                });
+    }
+
+    /** A trim relies on this check where STATE lacks the count. */
+    @Test
+    void placeBeyondAFoldedSegmentHasNoTopicOffset() {
+        TieredScript.run(
+                time,
+                tiered -> {
+                    tiered.offload(16);
+                    int first = ObjectKey.parse(tiered.awaitManifest()).orElseThrow().first();
+                    tiered.assertEveryNodeReadsAll();
+                    var clients = tiered.script.clients;
+
+                    Reply reply =
+                            clients.await(
+                                    clients.connect()
+                                            .send(
+                                                    new RecordCommand.OffsetOf(
+                                                            Script.TOPIC, first, 3)));
+
+                    assertThat(reply).asString().contains("must be at most 2, got 3");
                 });
     }
 

@@ -1,10 +1,9 @@
 package io.walrus.node.observe.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.connection.TopicEnd;
+import io.walrus.cli.connection.TopicStates;
 import io.walrus.client.Place;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Compacted;
@@ -26,7 +25,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
-import picocli.CommandLine;
 
 /** What clients compute from the STATE of a partition with a million folded segments. */
 final class StateReportTest {
@@ -53,15 +51,11 @@ final class StateReportTest {
         assertThat(end.back((recent - 1) * ENTRIES)).isEqualTo(new Place(SEGMENTS + 2 - recent, 0));
     }
 
-    // The place must be refused before any client is needed.
-    @SuppressWarnings("NullAway")
     @Test
-    void commandLineRefusesAPlaceThatItCannotCheck() {
-        var command = new CommandLine(CommandLine.Model.CommandSpec.create());
-        PlaceParser place = PlaceParser.parse(command, "PLACE", "5001:2000000");
-
-        assertThatThrownBy(() -> place.offsetIn(null, "t", STATE))
-                .hasMessageContaining("use 5001:0");
+    void oldRunsAreAbridgedUnlessTheyHoldTheStartOrACursor() {
+        assertThat(List.of(1, 5_001, 5_500, 6_000, CURSOR.segment(), SEGMENTS))
+                .filteredOn(segment -> TopicStates.isAbridged(STATE, segment))
+                .containsExactly(5_001, 5_500, 6_000);
     }
 
     private static TopicState state() {
