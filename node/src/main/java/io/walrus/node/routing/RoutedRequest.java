@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * @param isForwarded another node forwarded it: it is answered or refused at once, never forwarded
  *     again
  * @param deadlineNanos until when it may wait for a node that can answer
- * @param requester who waits for the reply
+ * @param requester the connection that waits for the reply
  */
 public record RoutedRequest(
         Command.OnTopic command,

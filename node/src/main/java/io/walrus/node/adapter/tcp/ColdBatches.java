@@ -31,20 +31,11 @@ final class ColdBatches {
     }
 
     int countSetAside() {
-        int count = 0;
-        for (var cold : coldRequests.entrySet()) {
-            Set<Request> own = cold.getValue();
-            count +=
-                    cold.getKey()
-                                    .awaitsOnly(
-                                            request ->
-                                                    own.contains(request)
-                                                            || sharesCursor(request, own))
-                            ? 1
-                            : 0;
-        }
-        return count;
-    }
+        return (int) coldRequests.entrySet().stream().filter(cold -> isSetAside(cold.getKey(), cold.getValue())).count(); }
+
+private static boolean isSetAside(RequestBatch batch, Set<Request> cold) {
+ return batch.awaitsOnly(request -> cold.contains(request) || sharesCursor(request, cold));
+}
 
     /** Whether a request must not overtake one of the cold ones. */
     boolean holdsBack(Request request) {

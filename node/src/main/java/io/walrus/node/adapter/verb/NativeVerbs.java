@@ -90,7 +90,7 @@ public final class NativeVerbs {
      * Answers reads of shared cursors (GET, GETB, PEEK) that one client sent together, in order for
      * each topic, also while one of them waits for a leader.
      *
-     * @param requesters returns who waits for a request
+     * @param requesters returns the sender of a request
      * @param answers gets each reply with the index of its request
      */
     public void answerInOrder(

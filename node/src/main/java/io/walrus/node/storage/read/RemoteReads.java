@@ -55,7 +55,7 @@ public final class RemoteReads implements CopyReads {
      */
     private record Holes(long end) implements DescriptionCache.Item {}
 
-    /** A search for a numbered entry, which likewise resumes after each download. */
+    /** A search for a numbered entry, which resumes after each download. */
     private record Scan(StoredSegment segment, ProducerSequence mark) {}
 
     private record NextEntry(long offset) implements DescriptionCache.Item {}
