@@ -60,18 +60,18 @@ public final class BenchCluster implements Closeable {
         this.setup = setup;
         this.nodes =
                 new LocalNodes(Build.current(), size, setup.dir(), setup.results().resolve(name));
-        this.client = connect(vertx);
+        this.client = connect(vertx, clientAddresses());
         set("XDG_CACHE_HOME", "/dev/null");
         set("WALRUS_WARM_UP", "0");
         setHeapMib(1024);
     }
 
     /** Returns another client, which the caller must close. */
-    public WalrusClient connect(Vertx owner) {
+    public static WalrusClient connect(Vertx owner, List<String> addresses) {
         return WalrusClient.create(
                 owner,
                 new WalrusClientOptions()
-                        .setAddresses(addresses(nodes::clientPort))
+                        .setAddresses(addresses)
                         .setStoredOnce(false)
                         .setStraightToLeaders(false)
                         .setReconnectPauseMillisMin(RETRY_MILLIS)
@@ -278,6 +278,10 @@ public final class BenchCluster implements Closeable {
 
     public Vertx vertx() {
         return vertx;
+    }
+
+    public List<String> clientAddresses() {
+        return addresses(nodes::clientPort);
     }
 
     public KafkaClients kafka() {

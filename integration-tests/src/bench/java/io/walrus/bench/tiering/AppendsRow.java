@@ -7,6 +7,7 @@ import io.walrus.bench.Comparison;
 import io.walrus.bench.Comparison.Figure;
 import io.walrus.bench.Comparison.Side;
 import io.walrus.bench.SteadyAppends;
+import io.walrus.bench.machine.IdlePriority;
 import io.walrus.bench.machine.Machine;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -32,7 +33,7 @@ record AppendsRow(
         new EventTopic(cluster, TOPIC, options.limit).tier();
         // Each node has uploaded one of these by the end of the warm-up.
         var warmUp =
-                new EventTopic(cluster, "warm-up", options.limit).tier().fill(6, options.mib / 128);
+                new EventTopic(cluster, "warm-up", options.limit).tier().fill(3, options.mib / 16);
         List<EventTopic> topics =
                 IntStream.rangeClosed(0, options.rounds)
                         .mapToObj(
@@ -45,11 +46,14 @@ record AppendsRow(
         }
         warmUp.awaitOffloaded();
         EventTopic local = topics.get(0);
-        try (var consumer = new EventConsumer(cluster, options);
+        try (var consumer = new ConsumerProcess(cluster, options);
                 var appends = new SteadyAppends(cluster.vertx(), this::append)) {
             warmUpAppends();
-            consumer.readFor(warmUp, options.window);
-            consumer.readFor(local, options.window);
+            consumer.readFor(warmUp, options.window.multipliedBy(5));
+            consumer.readFor(local, options.window.multipliedBy(2));
+            IdlePriority.setForCompilers();
+            IdlePriority.set(consumer.pid(), thread -> true);
+            IdlePriority.set(store.serverPid(), thread -> true);
             Machine.sync();
             for (int round = 1; round <= options.rounds; round++) {
                 results.beginRound(round);
@@ -70,7 +74,7 @@ record AppendsRow(
     /** At the measured rate, the JVMs would still be compiling after a minute. */
     private void warmUpAppends() {
         long startNanos = System.nanoTime();
-        while (!BenchCluster.hasPassed(options.window.multipliedBy(4), startNanos)) {
+        while (!BenchCluster.hasPassed(options.window.multipliedBy(10), startNanos)) {
             append(Buffer.buffer(new byte[100])).await();
         }
     }
@@ -109,7 +113,8 @@ record AppendsRow(
         Machine.sync();
     }
 
-    private void read(String work, SteadyAppends appends, EventConsumer consumer, EventTopic topic)
+    private void read(
+            String work, SteadyAppends appends, ConsumerProcess consumer, EventTopic topic)
             throws Exception {
         long requests = store.requests();
         long startNanos = System.nanoTime();

@@ -60,6 +60,10 @@ final class DelayedStore implements Closeable {
         return variables;
     }
 
+    long serverPid() {
+        return server.pid();
+    }
+
     long requests() {
         return reads() + writes();
     }

@@ -25,23 +25,26 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 final class EventConsumer implements AutoCloseable {
     private static final int READ_BYTES = 1 << 20;
 
-    private final BenchCluster cluster;
     private final Duration limit;
     private final Vertx vertx = Vertx.vertx();
     private final WalrusClient client;
     private final Optional<KafkaConsumer<byte[], byte[]>> kafka;
 
     EventConsumer(BenchCluster cluster, TieringBench options) {
-        this.cluster = cluster;
-        this.limit = options.limit;
-        this.client = cluster.connect(vertx);
+        this(cluster.clientAddresses(), kafkaServers(cluster, options), options.limit);
+    }
+
+    /** Uses the Java client if there are no Kafka servers. */
+    EventConsumer(List<String> addresses, String kafkaServers, Duration limit) {
+        this.limit = limit;
+        this.client = BenchCluster.connect(vertx, addresses);
         this.kafka =
-                options.usesKafka
+                !kafkaServers.isEmpty()
                         ? Optional.of(
                                 new KafkaConsumer<>(
                                         Map.<String, Object>of(
                                                 "bootstrap.servers",
-                                                cluster.kafka().bootstrapServers(),
+                                                kafkaServers,
                                                 "fetch.max.wait.ms",
                                                 50),
                                         new ByteArrayDeserializer(),
@@ -49,19 +52,27 @@ final class EventConsumer implements AutoCloseable {
                         : Optional.empty();
     }
 
+    static String kafkaServers(BenchCluster cluster, TieringBench options) {
+        return options.usesKafka ? cluster.kafka().bootstrapServers() : "";
+    }
+
     /** Reads a whole topic, and returns the MiB per second. */
     double readAll(EventTopic topic) {
         long startNanos = System.nanoTime();
-        return mibPerSecond(read(topic, 0, () -> true), startNanos);
+        return mibPerSecond(read(topic.name, topic.count(), 0, () -> true), startNanos);
     }
 
     /** Reads a topic again and again for some time, and returns the MiB per second. */
     double readFor(EventTopic topic, Duration time) {
+        return readFor(topic.name, topic.count(), time);
+    }
+
+    double readFor(String topic, long count, Duration time) {
         long startNanos = System.nanoTime();
         BooleanSupplier hasTime = () -> !BenchCluster.hasPassed(time, startNanos);
         long events = 0;
         while (hasTime.getAsBoolean()) {
-            events += read(topic, 0, hasTime);
+            events += read(topic, count, 0, hasTime);
         }
         return mibPerSecond(events, startNanos);
     }
@@ -71,10 +82,10 @@ final class EventConsumer implements AutoCloseable {
      */
     void seek(EventTopic topic, long offset, DelayedStore store, Comparison results)
             throws Exception {
-        store.awaitQuiet(cluster);
+
         long before = store.reads();
         long startNanos = System.nanoTime();
-        read(topic, offset, () -> false);
+        read(topic.name, topic.count(), offset, () -> false);
         double millis = (System.nanoTime() - startNanos) / 1e6;
         results.add(
                 new Figure("first record at a random offset: requests", Figure.ANY, 3),
@@ -84,44 +95,39 @@ final class EventConsumer implements AutoCloseable {
     }
 
     /** Reads at least one event, and returns how many it has read. */
-    private long read(EventTopic topic, long from, BooleanSupplier continues) {
+    private long read(String topic, long count, long from, BooleanSupplier continues) {
         Supplier<List<byte[]>> batches =
                 kafka.map(consumer -> fetches(consumer, topic, from))
                         .orElseGet(() -> reads(topic, from));
         long startNanos = System.nanoTime();
         long offset = from;
-        while (offset == from || (offset < topic.count() && continues.getAsBoolean())) {
+        while (offset == from || (offset < count && continues.getAsBoolean())) {
             if (BenchCluster.hasPassed(limit, startNanos)) {
                 throw new IllegalStateException(
                         "reading %s took more than %d s, up to offset %d"
-                                .formatted(topic.name, limit.toSeconds(), offset));
+                                .formatted(topic, limit.toSeconds(), offset));
             }
             for (byte[] event : batches.get()) {
-                topic.check(offset++, event);
+                EventTopic.check(topic, offset++, event);
             }
         }
         return offset - from;
     }
 
-    private Supplier<List<byte[]>> reads(EventTopic topic, long from) {
-        var place =
-                new AtomicReference<Place>(cluster.call(shared -> client.locate(topic.name, from)));
+    private Supplier<List<byte[]>> reads(String topic, long from) {
+        var place = new AtomicReference<Place>(client.locate(topic, from).await());
         return () -> {
             EntryBatch batch =
-                    cluster.call(
-                            shared ->
-                                    client.read(
-                                            topic.name,
-                                            Objects.requireNonNull(place.get()),
-                                            READ_BYTES));
+                    client.readRecords(topic, Objects.requireNonNull(place.get()), READ_BYTES)
+                            .await();
             place.set(batch.next());
             return batch.entries().stream().map(entry -> entry.payload().getBytes()).toList();
         };
     }
 
     private static Supplier<List<byte[]>> fetches(
-            KafkaConsumer<byte[], byte[]> consumer, EventTopic topic, long from) {
-        var partition = new TopicPartition(topic.name, 0);
+            KafkaConsumer<byte[], byte[]> consumer, String topic, long from) {
+        var partition = new TopicPartition(topic, 0);
         consumer.assign(List.of(partition));
         consumer.seek(partition, from);
         return () ->

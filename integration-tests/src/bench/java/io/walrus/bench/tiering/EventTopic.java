@@ -109,7 +109,7 @@ final class EventTopic {
     }
 
     /** Throws unless these are the bytes that were appended at the offset. */
-    void check(long offset, byte[] found) {
+    static void check(String name, long offset, byte[] found) {
         if (!Arrays.equals(found, eventAt(offset))) {
             throw new IllegalStateException(
                     "expected event %d of %s, got other bytes".formatted(offset, name));

@@ -34,6 +34,7 @@ record HistoryRow(
             consumer.readAll(recent);
             var random = new Random(1);
             for (int seek = 0; seek < 3 * options.rounds; seek++) {
+                store.awaitQuiet(cluster);
                 consumer.seek(history, random.nextLong(history.count()), store, results);
             }
             results.add(

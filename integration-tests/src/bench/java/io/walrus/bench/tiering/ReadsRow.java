@@ -50,6 +50,7 @@ record ReadsRow(
         try (var consumer = new EventConsumer(cluster, options)) {
             warmUps.forEach(consumer::readAll);
             for (int seek = 0; seek < 3 * options.rounds; seek++) {
+                store.awaitQuiet(cluster);
                 consumer.seek(offloaded, random.nextLong(offloaded.count()), store, results);
             }
         }

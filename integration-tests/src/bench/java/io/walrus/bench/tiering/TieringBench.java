@@ -89,19 +89,14 @@ public final class TieringBench {
             ROWS.forEach(out::println);
             return 0;
         }
-        try (var store = new DelayedStore(bench.dir, bench.delayMillis)) {
-            return new Comparisons(List.of(args), bench.setup(), bench.check)
-                    .run(
-                            bench.rows,
-                            (row, comparison) -> bench.measure(row, store, comparison),
-                            out,
-                            progress);
-        }
+        return new Comparisons(List.of(args), bench.setup(), bench.check)
+                .run(bench.rows, bench::measure, out, progress);
     }
 
-    private void measure(String row, DelayedStore store, Comparison comparison) throws Exception {
-        try (var cluster =
-                new BenchCluster("tiering-" + row, row.equals("reads") ? 1 : 3, setup())) {
+    private void measure(String row, Comparison comparison) throws Exception {
+        try (var store = new DelayedStore(dir, delayMillis);
+                var cluster =
+                        new BenchCluster("tiering-" + row, row.equals("reads") ? 1 : 3, setup())) {
             store.environment().forEach(cluster::set);
             long writes = store.writes();
             cluster.start();
