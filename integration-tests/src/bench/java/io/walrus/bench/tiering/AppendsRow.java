@@ -18,8 +18,8 @@ import java.util.stream.Stream;
  * Compares the latency of durable appends to a tiered topic on three nodes, with and without an
  * upload or a consumer of history.
  *
- * <p>The consumer runs at full speed on the same processors. One of local history therefore shows
- * how much of its effect is due to the store.
+ * <p>The consumer and the store get all processor time that the nodes leave. A consumer of local
+ * history shows how much of its effect is due to the store.
  */
 record AppendsRow(
         TieringBench options, BenchCluster cluster, DelayedStore store, Comparison results) {
