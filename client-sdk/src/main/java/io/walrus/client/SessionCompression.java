@@ -154,7 +154,7 @@ final class SessionCompression {
                 producer,
                 sequence,
                 transaction,
-                Buffer.buffer(batch.encodedBytes()).setBytes(0, batch.encode(0)));
+                batch.appendTo(Buffer.buffer(batch.encodedBytes())));
     }
 
     /**

@@ -70,9 +70,12 @@ public record PlacedBatch(long offset, long appendedMillis, long topicOffset, Wh
     }
 
     public Buffer encode() {
-        ByteBuffer entry = batch.encode(FLAGS_AT + 1).position(0);
-        entry.putLong(offset).putLong(appendedMillis).putLong(topicOffset).put(FLAGS);
-        return Buffer.buffer(entry.limit()).setBytes(0, entry.rewind());
+        return batch.appendTo(
+                Buffer.buffer(FLAGS_AT + 1 + batch.encodedBytes())
+                        .appendLong(offset)
+                        .appendLong(appendedMillis)
+                        .appendLong(topicOffset)
+                        .appendByte(FLAGS));
     }
 
     /** Adds the entries as READX would have returned them. */

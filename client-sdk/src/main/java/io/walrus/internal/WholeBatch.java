@@ -1,5 +1,6 @@
 package io.walrus.internal;
 
+import io.vertx.core.buffer.Buffer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -117,6 +118,12 @@ public record WholeBatch(
     public ByteBuffer encode(int roomBytes) {
         ByteBuffer out = ByteBuffer.allocate(roomBytes + encodedBytes()).position(roomBytes);
         return writeHead(out).put(data.duplicate()).position(roomBytes);
+    }
+
+    /** Appends what {@link #encode} returns, without an intermediate copy. */
+    public Buffer appendTo(Buffer out) {
+        out.appendBytes(writeHead(ByteBuffer.allocate(encodedBytes() - data.remaining())).array());
+        return out.setBytes(out.length(), data.slice());
     }
 
     ByteBuffer writeHead(ByteBuffer out) {

@@ -47,6 +47,10 @@ final class S3Upload implements ObjectStore.Upload {
     private final @Nullable String ifNoneMatch;
     private final String writer = UUID.randomUUID().toString();
     private final List<CompletedPart> parts = new ArrayList<>();
+
+    /** Hashing a whole part at once would keep a processor from appends for several time slices. */
+    private final MessageDigest digest = newMd5();
+
     private byte[] buffer = new byte[0];
     private int buffered;
     private boolean hasEnded;
@@ -124,6 +128,7 @@ final class S3Upload implements ObjectStore.Upload {
                             Math.min(PART_BYTES, Math.max(buffered + count, 2 * buffer.length)));
         }
         System.arraycopy(bytes, position, buffer, buffered, count);
+        digest.update(bytes, position, count);
         buffered += count;
         return count;
     }
@@ -233,11 +238,14 @@ final class S3Upload implements ObjectStore.Upload {
                 "application/octet-stream");
     }
 
+    /** Returns the hash of the buffer, and starts that of the next part. */
     private String md5() {
+        return Base64.getEncoder().encodeToString(digest.digest());
+    }
+
+    private static MessageDigest newMd5() {
         try {
-            var digest = MessageDigest.getInstance("MD5");
-            digest.update(buffer, 0, buffered);
-            return Base64.getEncoder().encodeToString(digest.digest());
+            return MessageDigest.getInstance("MD5");
         } catch (NoSuchAlgorithmException missing) {
             throw new IllegalStateException(missing);
         }

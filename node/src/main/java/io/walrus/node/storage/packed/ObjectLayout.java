@@ -1,9 +1,7 @@
 package io.walrus.node.storage.packed;
 
 import io.walrus.node.storage.producer.SegmentSummary;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.function.IntFunction;
 
@@ -56,17 +54,23 @@ public final class ObjectLayout {
         return index.positionOf(block + 1);
     }
 
-    /** Checks and returns the blocks {@code [first, end)}, given the bytes from a position on. */
-    public List<StoredBlock> split(byte[] bytes, long position, int first, int end) {
-        var blocks = new ArrayList<StoredBlock>(end - first);
+    /**
+     * Checks the blocks {@code [first, end)}, given the bytes from a position on, and returns a
+     * function that copies one of them. The garbage collector leaves one large array in place,
+     * whereas it would move separate blocks during each pause.
+     */
+    public IntFunction<StoredBlock> split(byte[] bytes, long position, int first, int end) {
+        IntFunction<ByteBuffer> views =
+                number ->
+                        view(
+                                bytes,
+                                positionOf(number) - position,
+                                positionOf(number + 1) - position);
         for (int number = first; number < end; number++) {
-            StoredBlock block =
-                    cut(bytes, positionOf(number) - position, positionOf(number + 1) - position);
             PackedSegment.requireFirst(
-                    index.rows().get(number), new BatchBlock(block).firstOffset());
-            blocks.add(block);
+                    index.rows().get(number), StoredBlock.firstOffsetOf(views.apply(number)));
         }
-        return blocks;
+        return number -> StoredBlock.copyOf(views.apply(number));
     }
 
     /** Returns a reader of the entries, which shares the caches of the node's own segments. */
@@ -105,11 +109,15 @@ public final class ObjectLayout {
     }
 
     private static StoredBlock cut(byte[] bytes, long from, long end) {
+        return StoredBlock.copyOf(view(bytes, from, end));
+    }
+
+    private static ByteBuffer view(byte[] bytes, long from, long end) {
         if (from < 0 || from >= end || end > bytes.length) {
             throw StoredBlock.damaged(
                     "expected it within %d bytes, found it at [%d, %d)"
                             .formatted(bytes.length, from, end));
         }
-        return new StoredBlock(Arrays.copyOfRange(bytes, (int) from, (int) end));
+        return ByteBuffer.wrap(bytes, (int) from, (int) (end - from));
     }
 }

@@ -8,11 +8,10 @@ import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.StoredBlock;
 import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.storage.remote.Manifest.Piece;
-import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
 
 /**
  * An opened object with entries, which is divided into ranges of whole blocks. Thread-safe. Its
@@ -21,7 +20,7 @@ import java.util.TreeMap;
 final class RemoteObject implements DescriptionCache.Item {
 
     /** The checked contents of a range. */
-    record Blocks(ObjectLayout layout, List<StoredBlock> blocks) {}
+    record Blocks(ObjectLayout layout, IntFunction<StoredBlock> blocks) {}
 
     private static final int RANGE_OVERHEAD_BYTES = 128;
 
@@ -117,8 +116,6 @@ final class RemoteObject implements DescriptionCache.Item {
     }
 
     private StoredBlock block(int number) {
-        Map.Entry<Integer, ObjectRange<Blocks>> range = ranges.higherEntry(number);
-        List<StoredBlock> blocks = downloads.get(range.getValue()).blocks();
-        return blocks.get(blocks.size() - (range.getKey() - number));
+        return downloads.get(ranges.higherEntry(number).getValue()).blocks().apply(number);
     }
 }
