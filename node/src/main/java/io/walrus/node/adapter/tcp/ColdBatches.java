@@ -31,11 +31,15 @@ final class ColdBatches {
     }
 
     int countSetAside() {
-        return (int) coldRequests.entrySet().stream().filter(cold -> isSetAside(cold.getKey(), cold.getValue())).count(); }
+        return (int)
+                coldRequests.entrySet().stream()
+                        .filter(cold -> isSetAside(cold.getKey(), cold.getValue()))
+                        .count();
+    }
 
-private static boolean isSetAside(RequestBatch batch, Set<Request> cold) {
- return batch.awaitsOnly(request -> cold.contains(request) || sharesCursor(request, cold));
-}
+    private static boolean isSetAside(RequestBatch batch, Set<Request> cold) {
+        return batch.awaitsOnly(request -> cold.contains(request) || sharesCursor(request, cold));
+    }
 
     /** Whether a request must not overtake one of the cold ones. */
     boolean holdsBack(Request request) {
