@@ -21,6 +21,7 @@ import io.walrus.protocol.TopicName;
 import io.walrus.protocol.Verb;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
@@ -142,7 +143,7 @@ public final class ClientRequests {
         handlers.ask(
                 sent,
                 false,
-                () -> requester.isConnected() && partitionCount(topic) == 1,
+                untilGrown(topic, requester),
                 reply -> {
                     if (reply instanceof Reply.Empty && partitionCount(topic) > 1) {
                         wholeTopics.answerGrown(sent, requester, answer);
@@ -150,6 +151,20 @@ public final class ClientRequests {
                         answer.accept(reply);
                     }
                 });
+    }
+
+    private Requester untilGrown(String topic, Requester requester) {
+        return new Requester() {
+            @Override
+            public boolean isConnected() {
+                return requester.isConnected() && partitionCount(topic) == 1;
+            }
+
+            @Override
+            public CompletionStage<Boolean> awaitStore(CompletionStage<Void> download) {
+                return requester.awaitStore(download);
+            }
+        };
     }
 
     /**

@@ -186,6 +186,25 @@ final class ReplyOrderTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {TOPIC, TOPIC + "@0"})
+    void waitingTakeGivesWayAndTakesNothing(String name) {
+        seal(node.client);
+        TopicGroup group = node.client.group(TOPIC, "fresh");
+        await(group.create(new TopicGroupOptions()));
+        offloadAndHold();
+        try (RawClient raw = node.fixture.connect()) {
+            raw.sendBytes(
+                    RawClient.frames(
+                            "TAKE " + name + " fresh 1 1000 60000 1", "PUT " + TOPIC + " x"));
+            assertThat(raw.receive()).endsWith(GaveWay.SUFFIX);
+            assertThat(raw.receive()).isEqualTo("OK");
+            release();
+
+            assertThat(await(group.take(AT_ONCE)).get(0).payload()).hasToString("a");
+        }
+    }
+
     @Test
     void closingWaitsForAReadThatGaveWay() {
         WalrusClient client = node.connect();
