@@ -9,6 +9,7 @@ import io.walrus.bench.Comparison.Side;
 import io.walrus.bench.SteadyAppends;
 import io.walrus.bench.machine.IdlePriority;
 import io.walrus.bench.machine.Machine;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -23,6 +24,7 @@ import java.util.stream.Stream;
  */
 record AppendsRow(
         TieringBench options, BenchCluster cluster, DelayedStore store, Comparison results) {
+    private static final int TURNS = 3;
     private static final String TOPIC = "foreground";
     private static final String UPLOADS = "uploads";
     private static final String COLD_READS = "offloaded reads";
@@ -49,24 +51,22 @@ record AppendsRow(
         try (var consumer = new ConsumerProcess(cluster, options);
                 var appends = new SteadyAppends(cluster.vertx(), this::append)) {
             warmUpAppends();
-            consumer.readFor(warmUp, options.window.multipliedBy(5));
+            consumer.readFor(warmUp, options.window.multipliedBy(10));
             consumer.readFor(local, options.window.multipliedBy(2));
             IdlePriority.setForCompilers();
+            IdlePriority.set(ProcessHandle.current().pid(), thread -> thread.startsWith("proxy-"));
             IdlePriority.set(consumer.pid(), thread -> true);
             IdlePriority.set(store.serverPid(), thread -> true);
             Machine.sync();
             for (int round = 1; round <= options.rounds; round++) {
                 results.beginRound(round);
                 EventTopic history = topics.get(round);
-                for (Side side : Side.inRound(round)) {
-                    if (side == Side.REFERENCE) {
-                        idle(appends, local);
-                    } else {
-                        upload(appends, history);
-                        read(COLD_READS, appends, consumer, history);
-                        read(LOCAL_READS, appends, consumer, local);
-                    }
-                }
+                record(UPLOADS, Side.SUBJECT, List.of(upload(appends, history)));
+                // The nodes now delete the replicas, which is neither idleness nor the cost of
+                // reads.
+                Thread.sleep(options.window.toMillis());
+                Machine.sync();
+                takeTurns(appends, consumer, history, local);
             }
         }
     }
@@ -79,22 +79,34 @@ record AppendsRow(
         }
     }
 
-    /** This window has the same polls as that of an upload. */
-    private void idle(SteadyAppends appends, EventTopic local) throws Exception {
-        long startNanos = System.nanoTime();
-        cluster.await(
-                "the window",
-                options.limit.plus(options.window),
-                () -> local.remoteMib() == 0 && BenchCluster.hasPassed(options.window, startNanos));
-        double[] millis = appends.millisSince(startNanos);
+    /** The idle p99 drifts within seconds, so each figure pools several windows. */
+    private void takeTurns(
+            SteadyAppends appends, ConsumerProcess consumer, EventTopic history, EventTopic local)
+            throws Exception {
+        List<double[]> idle = new ArrayList<>();
+        List<double[]> coldReads = new ArrayList<>();
+        List<double[]> localReads = new ArrayList<>();
+        for (int turn = 0; turn < TURNS; turn++) {
+            idle.add(idle(appends));
+            coldReads.add(read(COLD_READS, appends, consumer, history));
+            localReads.add(read(LOCAL_READS, appends, consumer, local));
+        }
+        record(COLD_READS, Side.SUBJECT, coldReads);
+        record(LOCAL_READS, Side.SUBJECT, localReads);
         Stream.of(UPLOADS, COLD_READS, LOCAL_READS)
-                .forEach(work -> record(work, Side.REFERENCE, millis));
+                .forEach(work -> record(work, Side.REFERENCE, idle));
+    }
+
+    private double[] idle(SteadyAppends appends) throws InterruptedException {
+        long startNanos = System.nanoTime();
+        Thread.sleep(options.window.toMillis() / 2);
+        return appends.millisSince(startNanos);
     }
 
     /**
      * The window opens at the last poll without a request, so that idle time does not dilute it.
      */
-    private void upload(SteadyAppends appends, EventTopic topic) throws Exception {
+    private double[] upload(SteadyAppends appends, EventTopic topic) throws Exception {
         long requests = store.requests();
         var startNanos = new AtomicLong(System.nanoTime());
         topic.tier();
@@ -108,32 +120,36 @@ record AppendsRow(
                     }
                     return topic.remoteMib() > 0;
                 });
-        record(UPLOADS, Side.SUBJECT, appends.millisSince(startNanos.get()));
+        double[] millis = appends.millisSince(startNanos.get());
         topic.awaitOffloaded();
-        Machine.sync();
+        return millis;
     }
 
-    private void read(
+    private double[] read(
             String work, SteadyAppends appends, ConsumerProcess consumer, EventTopic topic)
             throws Exception {
         long requests = store.requests();
         long startNanos = System.nanoTime();
-        double speed = consumer.readFor(topic, options.window);
-        record(work, Side.SUBJECT, appends.millisSince(startNanos));
+        double speed = consumer.readFor(topic, options.window.dividedBy(2));
+        double[] millis = appends.millisSince(startNanos);
         store.awaitQuiet(cluster);
         results.add(new Figure(work + ": MiB/s"), Side.SUBJECT, speed);
         results.add(
                 new Figure(work + ": requests"),
                 Side.SUBJECT,
                 (double) (store.requests() - requests));
+        return millis;
     }
 
-    private void record(String work, Side side, double[] millis) {
+    private void record(String work, Side side, List<double[]> windows) {
         results.add(
                 new Figure(work + ": p99, ms", work.equals(LOCAL_READS) ? Figure.ANY : 1.5),
                 side,
-                SteadyAppends.p99(List.of(millis)));
-        results.add(new Figure(work + ": appends in the window"), side, millis.length);
+                SteadyAppends.p99(windows));
+        results.add(
+                new Figure(work + ": appends"),
+                side,
+                windows.stream().mapToInt(millis -> millis.length).sum());
     }
 
     private Future<?> append(Buffer entry) {
