@@ -3,7 +3,7 @@ package io.walrus.internal.store;
 import io.walrus.internal.store.StoreException.Kind;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
@@ -20,7 +20,6 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -100,17 +99,19 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public byte[] read(String key, long position, int length) throws IOException {
+        return readWith(RangeReader.WHOLE, key, position, length);
+    }
+
+    @Override
+    public int read(String key, long position, int length, Receiver receiver) throws IOException {
+        return readWith(RangeReader.into(receiver), key, position, length);
+    }
+
+    private <T> T readWith(RangeReader<T> reader, String key, long position, int length)
+            throws IOException {
         try (FileChannel file = FileChannel.open(fileOf(key))) {
-            var bytes = new byte[(int) Math.max(0, Math.min(length, file.size() - position))];
-            for (int at = 0; at < bytes.length; ) {
-                int wanted = Math.min(AtomicFile.TRANSFER_BYTES_MAX, bytes.length - at);
-                int count = file.read(ByteBuffer.wrap(bytes, at, wanted), position + at);
-                if (count < 0) {
-                    return Arrays.copyOf(bytes, at);
-                }
-                at += count;
-            }
-            return bytes;
+            int bytesDue = (int) Math.max(0, Math.min(length, file.size() - position));
+            return reader.read(Channels.newInputStream(file.position(position)), bytesDue);
         } catch (NoSuchFileException absent) {
             throw Files.isDirectory(root)
                     ? new StoreException(Kind.NOT_FOUND, fileOf(key) + " does not exist")

@@ -27,6 +27,12 @@ public interface ObjectStore extends Closeable {
         void commit() throws IOException;
     }
 
+    /** Takes a range piece by piece. After a broken transfer, the pieces begin at 0 again. */
+    interface Receiver {
+        /** Takes the first {@code count} bytes of an array that is reused afterwards. */
+        void put(int positionInRange, byte[] bytes, int count);
+    }
+
     Upload create(String key) throws IOException;
 
     /** Creates an object, or fails with {@link StoreException.Kind#EXISTS}. */
@@ -45,6 +51,15 @@ public interface ObjectStore extends Closeable {
      * result is shorter than the range only if the object ends first.
      */
     byte[] read(String key, long position, int length) throws IOException;
+
+    /**
+     * Like the method above, but needs no array for the whole range. Returns the number of bytes.
+     */
+    default int read(String key, long position, int length, Receiver receiver) throws IOException {
+        byte[] bytes = read(key, position, length);
+        receiver.put(0, bytes, bytes.length);
+        return bytes.length;
+    }
 
     default byte[] read(String key) throws IOException {
         return read(key, 0, Integer.MAX_VALUE);

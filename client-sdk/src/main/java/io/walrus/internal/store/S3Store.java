@@ -99,6 +99,16 @@ final class S3Store implements ObjectStore {
 
     @Override
     public byte[] read(String key, long position, int length) throws IOException {
+        return readWith(RangeReader.WHOLE, key, position, length);
+    }
+
+    @Override
+    public int read(String key, long position, int length, Receiver receiver) throws IOException {
+        return readWith(RangeReader.into(receiver), key, position, length);
+    }
+
+    private <T> T readWith(RangeReader<T> reader, String key, long position, int length)
+            throws IOException {
         // HTTP has no empty ranges.
         int asked = Math.max(1, length);
         var request =
@@ -108,17 +118,15 @@ final class S3Store implements ObjectStore {
                         .range("bytes=" + position + "-" + (position + asked - 1));
         try {
             // The timeouts and retries cover the body only if it is read within the call.
-            byte[] bytes =
-                    client.getObject(
-                            request.build(),
-                            (response, body) ->
-                                    readFully(body, bytesDue(response, position, asked)));
-            return length == 0 ? new byte[0] : bytes;
+            return client.getObject(
+                    request.build(),
+                    (response, body) ->
+                            readBody(reader, body, bytesDue(response, position, length)));
         } catch (NoSuchKeyException absent) {
             throw new StoreException(Kind.NOT_FOUND, this + "/" + key + " does not exist");
         } catch (RuntimeException failure) {
             if (S3Errors.hasStatus(failure, 416)) {
-                return new byte[0];
+                return reader.read(InputStream.nullInputStream(), 0);
             }
             throw errors.translate("read", key, failure);
         }
@@ -234,14 +242,9 @@ final class S3Store implements ObjectStore {
         return (int) due;
     }
 
-    private static byte[] readFully(InputStream body, int length) {
-        var bytes = new byte[length];
+    private static <T> T readBody(RangeReader<T> reader, InputStream body, int bytesDue) {
         try {
-            int count = body.readNBytes(bytes, 0, length);
-            if (count < length) {
-                throw new IOException("expected " + length + " bytes, got " + count);
-            }
-            return bytes;
+            return reader.read(body, bytesDue);
         } catch (IOException broken) {
             throw RetryableException.create(
                     "the response is incomplete: " + broken.getMessage(), broken);

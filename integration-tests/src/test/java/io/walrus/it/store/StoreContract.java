@@ -7,6 +7,7 @@ import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.StoreException;
 import io.walrus.internal.store.StoreException.Kind;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -62,6 +63,17 @@ abstract class StoreContract {
         assertThat(store.read("a", 1, 0)).isEmpty();
         assertThat(store.read("a", 4, 1)).isEmpty();
         assertThat(store.read("a", 9, 1)).isEmpty();
+    }
+
+    @Test
+    void receiverGetsTheSameRange() throws IOException {
+        byte[] content = bytes(200_000);
+        store.create("a", content);
+        ByteBuffer received = ByteBuffer.allocate(content.length - 7);
+        ObjectStore.Receiver receiver = (at, piece, count) -> received.put(at, piece, 0, count);
+        assertThat(store.read("a", 7, content.length, receiver)).isEqualTo(received.capacity());
+        assertThat(received).isEqualTo(ByteBuffer.wrap(content).position(7));
+        assertThat(store.read("a", content.length, 1, receiver)).isZero();
     }
 
     @Test

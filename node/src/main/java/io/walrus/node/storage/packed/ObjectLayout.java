@@ -1,7 +1,7 @@
 package io.walrus.node.storage.packed;
 
 import io.walrus.node.storage.producer.SegmentSummary;
-import java.nio.ByteBuffer;
+import io.walrus.node.task.TimeSlice;
 import java.util.Optional;
 import java.util.function.IntFunction;
 
@@ -13,6 +13,13 @@ public final class ObjectLayout {
 
     private static final int FORMAT = 2;
 
+    /** A downloaded range of the object. */
+    public interface Bytes {
+        int length();
+
+        byte[] copy(int from, int end);
+    }
+
     private final PackedFooter footer;
     private final StoredBlock storedIndex;
     private final PackedIndex index;
@@ -21,10 +28,10 @@ public final class ObjectLayout {
     /**
      * @param end the last bytes of the object, which include its tail
      */
-    public ObjectLayout(byte[] end, long objectBytes, long count) {
-        long base = objectBytes - end.length;
-        footer = PackedFooter.endOf(end);
-        storedIndex = cut(end, footer.indexPosition() - base, end.length);
+    public ObjectLayout(Bytes end, long objectBytes, int tailBytes, long count) {
+        long base = objectBytes - end.length();
+        footer = PackedFooter.endOf(end.copy(end.length() - tailBytes, end.length()));
+        storedIndex = cut(end, footer.indexPosition() - base, end.length());
         if (footer.count() != count || storedIndex.format() != FORMAT) {
             throw StoredBlock.damaged(
                     "expected %d offsets in format %d, found %d in format %d"
@@ -56,21 +63,22 @@ public final class ObjectLayout {
 
     /**
      * Checks the blocks {@code [first, end)}, given the bytes from a position on, and returns a
-     * function that copies one of them. The garbage collector leaves one large array in place,
-     * whereas it would move separate blocks during each pause.
+     * function that copies one of them.
      */
-    public IntFunction<StoredBlock> split(byte[] bytes, long position, int first, int end) {
-        IntFunction<ByteBuffer> views =
+    public IntFunction<StoredBlock> split(
+            Bytes bytes, long position, int first, int end, TimeSlice slice) {
+        IntFunction<StoredBlock> blocks =
                 number ->
-                        view(
+                        cut(
                                 bytes,
                                 positionOf(number) - position,
                                 positionOf(number + 1) - position);
         for (int number = first; number < end; number++) {
+            slice.yieldIfOver();
             PackedSegment.requireFirst(
-                    index.rows().get(number), StoredBlock.firstOffsetOf(views.apply(number)));
+                    index.rows().get(number), new BatchBlock(blocks.apply(number)).firstOffset());
         }
-        return number -> StoredBlock.copyOf(views.apply(number));
+        return blocks;
     }
 
     /** Returns a reader of the entries, which shares the caches of the node's own segments. */
@@ -108,16 +116,12 @@ public final class ObjectLayout {
                         .orElse(0L);
     }
 
-    private static StoredBlock cut(byte[] bytes, long from, long end) {
-        return StoredBlock.copyOf(view(bytes, from, end));
-    }
-
-    private static ByteBuffer view(byte[] bytes, long from, long end) {
-        if (from < 0 || from >= end || end > bytes.length) {
+    private static StoredBlock cut(Bytes bytes, long from, long end) {
+        if (from < 0 || from >= end || end > bytes.length()) {
             throw StoredBlock.damaged(
                     "expected it within %d bytes, found it at [%d, %d)"
-                            .formatted(bytes.length, from, end));
+                            .formatted(bytes.length(), from, end));
         }
-        return ByteBuffer.wrap(bytes, (int) from, (int) (end - from));
+        return new StoredBlock(bytes.copy((int) from, (int) end));
     }
 }

@@ -54,13 +54,9 @@ public final class StoredBlock {
 
     /** Takes over the array. Like the other methods, it reports malformed bytes as damage. */
     StoredBlock(byte[] stored) {
-        this(ByteBuffer.wrap(stored));
-    }
-
-    private StoredBlock(ByteBuffer stored) {
-        bytes = stored;
+        bytes = ByteBuffer.wrap(stored);
         int at = HEAD_BYTES;
-        while (stored.limit() - at >= SECTION_HEAD_BYTES) {
+        while (stored.length - at >= SECTION_HEAD_BYTES) {
             int length = bytes.getInt(at);
             int storedLength = bytes.getInt(at + Integer.BYTES);
             if (storedLength < 0 || storedLength > length || length > SECTION_BYTES_MAX) {
@@ -69,17 +65,12 @@ public final class StoredBlock {
             sections.add(at);
             at += SECTION_HEAD_BYTES + storedLength;
         }
-        if (at != stored.limit()) {
-            throw damaged("expected %d bytes of sections, found %d".formatted(stored.limit(), at));
+        if (at != stored.length) {
+            throw damaged("expected %d bytes of sections, found %d".formatted(stored.length, at));
         }
         if (checksStoredBytes(bytes)) {
             sections.forEach(head -> requireChecksum(head, storedChecksum(bytes, head)));
         }
-    }
-
-    /** Checks a block of entries in format 2 without copying it, and returns its first offset. */
-    static long firstOffsetOf(ByteBuffer stored) {
-        return new BatchBlock(new StoredBlock(stored.slice())).firstOffset();
     }
 
     public static StoredBlock copyOf(ByteBuffer stored) {
@@ -162,8 +153,6 @@ public final class StoredBlock {
         return in.number();
     }
 
-    // Only firstOffsetOf creates a block without an array of its own, and it keeps that private.
-    @SuppressWarnings("ByteBufferBackingArray")
     byte[] bytes() {
         return bytes.array();
     }

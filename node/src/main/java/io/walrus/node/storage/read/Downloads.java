@@ -3,6 +3,7 @@ package io.walrus.node.storage.read;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.task.DirectBuffers;
 import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
@@ -10,11 +11,13 @@ import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
+import io.walrus.node.task.TimeSlice;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -99,6 +102,7 @@ final class Downloads {
         long touchedMillis = sinceMillis;
         @Nullable Object value;
         @Nullable Reservation memory;
+        @Nullable RangeBytes content;
 
         /** Why the latest attempt has failed. Readers get this until another one succeeds. */
         @Nullable String outage;
@@ -143,6 +147,7 @@ final class Downloads {
             if (memory != null) {
                 heldBytes -= bytes();
                 memory.close();
+                Objects.requireNonNull(content).release();
                 memory = null;
             }
         }
@@ -153,13 +158,14 @@ final class Downloads {
     private final Scheduler scheduler;
     private final Ticker ticker;
     private final long limitBytes;
+    private final DirectBuffers buffers;
     private final Map<ObjectRange.Id, Slot> slots = new LinkedHashMap<>();
     private final AtomicLong nextLogMillis = new AtomicLong();
     private final long originNanos;
     private long arrivedMillis;
     private long heldBytes;
     private int running;
-    private boolean isClosed;
+    private volatile boolean isClosed;
 
     Downloads(RemoteStore remote, MemoryBudget budget, Scheduler scheduler) {
         this.remote = remote;
@@ -167,6 +173,8 @@ final class Downloads {
         this.originNanos = scheduler.nanoTime();
         this.scheduler = scheduler;
         this.limitBytes = budget.limitBytes() / 2;
+        // Ranges do not fill their last buffer, so the pool is larger than their limit.
+        this.buffers = new DirectBuffers(budget.limitBytes());
         this.ticker = Ticker.started(scheduler, TICK_MILLIS, this::tick);
     }
 
@@ -350,6 +358,7 @@ final class Downloads {
                 return false;
             }
         }
+        slot.content = new RangeBytes(buffers, slot.bytes(), () -> new Miss(slot.range));
         slot.memory = budget.newReservation();
         slot.memory.add(slot.bytes());
         heldBytes += slot.bytes();
@@ -377,7 +386,8 @@ final class Downloads {
 
     private void start(Slot slot) {
         Stages.onComplete(
-                slot.range.download(remote),
+                slot.range.download(
+                        remote, Objects.requireNonNull(slot.content), new TimeSlice(scheduler)),
                 found -> end(slot, found.orElse(null), null),
                 failure -> {
                     OutOfMemory.check(failure);
@@ -389,7 +399,7 @@ final class Downloads {
     private String logged(Throwable failure) {
         long now = nowMillis();
         long due = nextLogMillis.get();
-        if (now >= due && nextLogMillis.compareAndSet(due, now + LOG_MILLIS)) {
+        if (!isClosed && now >= due && nextLogMillis.compareAndSet(due, now + LOG_MILLIS)) {
             LOG.log(
                     System.Logger.Level.WARNING,
                     "a download from the object store failed: {0}",

@@ -7,19 +7,20 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.storage.engine.StorageFailures;
 import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.task.TimeSlice;
 import io.walrus.wal.WalException;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /**
  * What one request reads of an object.
  *
  * @param parser checks the bytes, and throws a {@link WalException} if they are damaged
  */
-record ObjectRange<T>(Id id, Class<T> type, Function<byte[], T> parser) {
+record ObjectRange<T>(Id id, Class<T> type, BiFunction<RangeBytes, TimeSlice, T> parser) {
 
     record Id(String key, long position, int length) {}
 
@@ -28,15 +29,15 @@ record ObjectRange<T>(Id id, Class<T> type, Function<byte[], T> parser) {
         return new ObjectRange<>(
                 new Id(copy.key(), 0, copy.tailBytes()),
                 Manifest.class,
-                bytes ->
-                        Manifest.decode(bytes)
+                (bytes, slice) ->
+                        Manifest.decode(bytes.copy(0, bytes.length()))
                                 .filter(one -> one.describes(row))
                                 .orElseThrow(ObjectRange::damagedManifest));
     }
 
     /** Completes with empty if the object is missing, or if two downloads in a row are damaged. */
-    CompletionStage<Optional<T>> download(RemoteStore remote) {
-        return remote.call(RemoteStore.Lane.READS, this::readTwice)
+    CompletionStage<Optional<T>> download(RemoteStore remote, RangeBytes bytes, TimeSlice slice) {
+        return remote.call(RemoteStore.Lane.READS, store -> readTwice(store, bytes, slice))
                 .exceptionallyCompose(
                         failure ->
                                 StoreException.is(StoreException.Kind.NOT_FOUND, failure)
@@ -44,16 +45,23 @@ record ObjectRange<T>(Id id, Class<T> type, Function<byte[], T> parser) {
                                         : CompletableFuture.failedStage(failure));
     }
 
-    private Optional<T> readTwice(ObjectStore store) throws IOException {
-        Optional<T> first = read(store);
-        return first.isPresent() ? first : read(store);
+    private Optional<T> readTwice(ObjectStore store, RangeBytes bytes, TimeSlice slice)
+            throws IOException {
+        Optional<T> first = read(store, bytes, slice);
+        return first.isPresent() ? first : read(store, bytes, slice);
     }
 
-    private Optional<T> read(ObjectStore store) throws IOException {
-        byte[] bytes = store.read(id.key(), id.position(), id.length());
+    private Optional<T> read(ObjectStore store, RangeBytes bytes, TimeSlice slice)
+            throws IOException {
+        ObjectStore.Receiver receiver =
+                (position, piece, count) -> {
+                    bytes.put(position, piece, count);
+                    slice.yieldIfOver();
+                };
+        int length = store.read(id.key(), id.position(), id.length(), receiver);
         try {
-            return bytes.length == id.length()
-                    ? Optional.of(parser.apply(bytes))
+            return length == id.length()
+                    ? Optional.of(parser.apply(bytes, slice))
                     : Optional.empty();
         } catch (WalException refused) {
             if (StorageFailures.isDamage(refused)) {

@@ -63,10 +63,13 @@ final class RemoteObject implements DescriptionCache.Item {
         return new ObjectRange<>(
                 new ObjectRange.Id(copy.key(), copy.bytes() - length, length),
                 Blocks.class,
-                bytes -> {
-                    var layout = new ObjectLayout(bytes, copy.bytes(), piece.size().entries());
+                (bytes, slice) -> {
+                    var layout =
+                            new ObjectLayout(
+                                    bytes, copy.bytes(), copy.tailBytes(), piece.size().entries());
                     return new Blocks(
-                            layout, layout.split(bytes, 0, 0, isWhole ? layout.blockCount() : 0));
+                            layout,
+                            layout.split(bytes, 0, 0, isWhole ? layout.blockCount() : 0, slice));
                 });
     }
 
@@ -87,7 +90,8 @@ final class RemoteObject implements DescriptionCache.Item {
         return new ObjectRange<>(
                 new ObjectRange.Id(key, position, (int) (layout.positionOf(end) - position)),
                 Blocks.class,
-                bytes -> new Blocks(layout, layout.split(bytes, position, first, end)));
+                (bytes, slice) ->
+                        new Blocks(layout, layout.split(bytes, position, first, end, slice)));
     }
 
     PackedSegment reader() {

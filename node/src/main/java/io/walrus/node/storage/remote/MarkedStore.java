@@ -63,20 +63,29 @@ final class MarkedStore implements ObjectStore {
 
     @Override
     public byte[] read(String key, long position, int length) throws IOException {
+        return readMarked(() -> store.read(key, position, length));
+    }
+
+    @Override
+    public int read(String key, long position, int length, Receiver receiver) throws IOException {
+        return readMarked(() -> store.read(key, position, length, receiver));
+    }
+
+    private <T> T readMarked(StoreWatch.Request<T> request) throws IOException {
         try {
-            return readOnce(key, position, length);
+            return readOnce(request);
         } catch (IOException failure) {
             if (!StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
                 throw failure;
             }
             // The directory may have been mounted between the read and the check of the marker.
-            return readOnce(key, position, length);
+            return readOnce(request);
         }
     }
 
-    private byte[] readOnce(String key, long position, int length) throws IOException {
+    private <T> T readOnce(StoreWatch.Request<T> request) throws IOException {
         try {
-            return watch.request(Access.READ, () -> store.read(key, position, length));
+            return watch.request(Access.READ, request);
         } catch (IOException failure) {
             if (StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
                 requireMarker();

@@ -10,6 +10,7 @@ import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.operation.read.TopicReads;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.read.RecordSink.Isolation;
+import io.walrus.node.task.DirectBuffers;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
@@ -90,7 +91,7 @@ final class FetchReads {
     private final TopicReads reads;
     private final MemoryBudget budget;
     private final Scheduler scheduler;
-    private final FetchBuffers buffers;
+    private final DirectBuffers buffers;
     private final Map<Start, Ahead> prepared = new ConcurrentHashMap<>();
 
     FetchReads(KafkaServices services) {
@@ -99,7 +100,8 @@ final class FetchReads {
         this.budget = services.memory().budget(NodeMemory.Use.READ_AHEAD);
         this.scheduler = services.scheduler();
         this.buffers =
-                new FetchBuffers(services.memory().budget(NodeMemory.Use.REPLIES).limitBytes() / 2);
+                new DirectBuffers(
+                        services.memory().budget(NodeMemory.Use.REPLIES).limitBytes() / 2);
     }
 
     FetchedRecords emptyAt(long topicOffset, Isolation isolation) {

@@ -10,6 +10,7 @@ import io.walrus.node.storage.engine.BatchVisitor.Choice;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.storage.read.RecordSink.Isolation;
+import io.walrus.node.task.DirectBuffers;
 import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.function.LongToIntFunction;
@@ -48,7 +49,7 @@ final class FetchedRecords implements RecordSink {
     private static final int BASE_TIMESTAMP_AT = 27;
     private static final int MAX_TIMESTAMP_AT = 35;
 
-    private final FetchBuffers buffers;
+    private final DirectBuffers buffers;
     private final Isolation isolation;
     private final KafkaRecordWriter writer = new KafkaRecordWriter();
     private ByteBuffer out = NONE;
@@ -89,7 +90,7 @@ final class FetchedRecords implements RecordSink {
     private long baseTimestamp;
     private long maxTimestamp;
 
-    FetchedRecords(FetchBuffers buffers, long fetchOffset, Isolation isolation) {
+    FetchedRecords(DirectBuffers buffers, long fetchOffset, Isolation isolation) {
         this.isolation = isolation;
         this.buffers = buffers;
         this.fetchOffset = fetchOffset;

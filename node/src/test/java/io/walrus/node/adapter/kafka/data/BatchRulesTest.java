@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.node.storage.read.RecordSink;
+import io.walrus.node.task.DirectBuffers;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
@@ -165,7 +166,7 @@ final class BatchRulesTest {
                                 Map.of("message.timestamp.type", "LogAppendTime"))
                         .records()
                         .get(0);
-        var fetched = new FetchedRecords(new FetchBuffers(0), 0, RecordSink.Isolation.COMMITTED);
+        var fetched = new FetchedRecords(new DirectBuffers(0), 0, RecordSink.Isolation.COMMITTED);
         fetched.limit(1_000, 0, 4);
         fetched.useAppendTime(true);
         fetched.startBatch(0, 1);

@@ -3,6 +3,7 @@ package io.walrus.node.adapter.kafka.data;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.read.RecordSink;
+import io.walrus.node.task.DirectBuffers;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
@@ -75,7 +76,7 @@ final class Batches {
     static MemoryRecords fetch(ProducedBatch batch, int bytesMax) {
         var fetched =
                 new FetchedRecords(
-                        new FetchBuffers(FetchBuffers.POOLED_BYTES),
+                        new DirectBuffers(DirectBuffers.POOLED_BYTES),
                         40,
                         RecordSink.Isolation.COMMITTED);
         fetched.limit(bytesMax, Long.MAX_VALUE, Long.MAX_VALUE / 1_000_000);

@@ -3,14 +3,15 @@ package io.walrus.node.adapter.kafka.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.storage.read.RecordSink;
+import io.walrus.node.task.DirectBuffers;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
 class FetchBuffersTest {
 
-    private static final int LARGE = FetchBuffers.POOLED_BYTES;
+    private static final int LARGE = DirectBuffers.POOLED_BYTES;
 
-    private final FetchBuffers buffers = new FetchBuffers(LARGE);
+    private final DirectBuffers buffers = new DirectBuffers(LARGE);
 
     @Test
     void reusesABufferOnlyAfterItWasGivenBack() {

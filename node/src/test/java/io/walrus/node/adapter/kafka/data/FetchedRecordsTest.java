@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.internal.BatchCodec;
 import io.walrus.internal.WholeBatch;
 import io.walrus.node.storage.read.RecordSink.Isolation;
+import io.walrus.node.task.DirectBuffers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +26,7 @@ final class FetchedRecordsTest {
     private static final int PAIR_BYTES = PAIR.data().remaining();
 
     private final FetchedRecords records =
-            new FetchedRecords(new FetchBuffers(0), 100, Isolation.COMMITTED);
+            new FetchedRecords(new DirectBuffers(0), 100, Isolation.COMMITTED);
 
     FetchedRecordsTest() {
         records.limit(ROOMY, ROOMY, 200);

@@ -1,20 +1,20 @@
-package io.walrus.node.adapter.kafka.data;
+package io.walrus.node.task;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Reuses direct buffers for the records of large fetches, which the socket then sends without a
- * copy. A new heap buffer for each reply would make the heap grow to its limit.
+ * Reuses direct buffers for large fetches and downloads. A socket sends them without a copy. A new
+ * heap buffer for each use would make the heap grow to its limit, and cause long collections.
  *
  * <p>The number of direct buffers is limited, and the heap is used beyond that. Any thread may
  * call.
  */
-final class FetchBuffers {
+public final class DirectBuffers {
 
     /** What consumers fetch of one partition by default. */
-    static final int POOLED_BYTES = 1 << 20;
+    public static final int POOLED_BYTES = 1 << 20;
 
     private static final int POOLED_BYTES_MIN = 64 << 10;
     private static final int BUFFERS_MAX = 64;
@@ -22,12 +22,12 @@ final class FetchBuffers {
     private final Deque<ByteBuffer> free = new ArrayDeque<>();
     private long unallocated;
 
-    FetchBuffers(long directBytesMax) {
+    public DirectBuffers(long directBytesMax) {
         unallocated = Math.min(BUFFERS_MAX, directBytesMax / POOLED_BYTES);
     }
 
     /** Returns an empty buffer with at least the given capacity. */
-    ByteBuffer take(int bytes) {
+    public ByteBuffer take(int bytes) {
         if (bytes >= POOLED_BYTES_MIN && bytes <= POOLED_BYTES) {
             synchronized (this) {
                 if (!free.isEmpty()) {
@@ -43,7 +43,7 @@ final class FetchBuffers {
     }
 
     /** Takes back a buffer that nothing reads or writes any more. */
-    synchronized void giveBack(ByteBuffer buffer) {
+    public synchronized void giveBack(ByteBuffer buffer) {
         if (buffer.isDirect()) {
             free.push(buffer);
         }
