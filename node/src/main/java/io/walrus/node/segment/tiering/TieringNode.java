@@ -73,11 +73,16 @@ public record TieringNode(
 
     /** Reads a range, which is empty if a working store lacks the object. */
     CompletionStage<byte[]> read(String key, long position, int length) {
-        return call(objects -> objects.read(key, position, length))
+        return readOr(new byte[0], objects -> objects.read(key, position, length));
+    }
+
+    /** Runs a read, and returns {@code absent} if a working store lacks the object. */
+    <T> CompletionStage<T> readOr(T absent, RemoteStore.Call<T> read) {
+        return call(read)
                 .exceptionallyCompose(
                         failure ->
                                 StoreException.is(StoreException.Kind.NOT_FOUND, failure)
-                                        ? CompletableFuture.completedStage(new byte[0])
+                                        ? CompletableFuture.completedStage(absent)
                                         : CompletableFuture.failedStage(failure));
     }
 

@@ -15,6 +15,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.ObjectCheck;
 import io.walrus.node.storage.packed.ObjectEncoder;
 import io.walrus.node.storage.producer.SegmentSummary;
+import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Throttle;
 import io.walrus.node.task.TimeSlice;
@@ -83,9 +84,17 @@ final class Transfers {
 
     private CompletionStage<Boolean> checkRange(String key, ObjectCheck check) {
         requireRunning();
+        var slice = new TimeSlice(node.scheduler());
+        ObjectStore.Receiver receiver =
+                (position, piece, count) -> {
+                    check.add(position, piece, count);
+                    slice.yieldIfOver();
+                };
+        RemoteStore.Call<Integer> read =
+                objects -> objects.read(key, check.position(), check.length(), receiver);
         return pauseFor(check.length() / VERIFY_SPEEDUP)
-                .thenCompose(over -> node.read(key, check.position(), check.length()))
-                .thenCompose(range -> store.onWorker(() -> check.add(range)));
+                .thenCompose(over -> node.readOr(0, read))
+                .thenApply(check::endRange);
     }
 
     private CompletionStage<Optional<SegmentSummary>> summaryOf(StoredSegment segment, long count) {

@@ -8,7 +8,6 @@ import io.walrus.metadata.TopicSettings;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
-import io.walrus.node.storage.packed.ObjectCheck;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.SerialTask;
@@ -36,8 +35,8 @@ final class Uploader {
 
     private static final int RUNNING_MAX = 4;
 
-    /** An upload holds one part while it writes, and one larger range while it verifies. */
-    private static final long BUFFER_BYTES = ObjectCheck.RANGE_BYTES;
+    /** An upload holds one part, and a copy while that buffer grows. */
+    private static final long BUFFER_BYTES = 16 << 20;
 
     /** The number of a partition's oldest waiting segments that are considered. */
     private static final int CANDIDATES_MAX = 16;

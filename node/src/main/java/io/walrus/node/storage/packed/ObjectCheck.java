@@ -10,7 +10,7 @@ import java.util.zip.CRC32C;
  */
 public final class ObjectCheck {
 
-    public static final int RANGE_BYTES = 16 << 20;
+    private static final int RANGE_BYTES = 16 << 20;
 
     private final long bytes;
     private final long count;
@@ -19,6 +19,9 @@ public final class ObjectCheck {
     private final ByteBuffer tail;
     private final CRC32C checksum = new CRC32C();
     private long position;
+
+    /** How much of the current range has arrived. */
+    private int receivedBytes;
 
     /**
      * @param count the segment's range of offsets
@@ -43,15 +46,27 @@ public final class ObjectCheck {
         return (int) Math.min(RANGE_BYTES, bytes - position);
     }
 
-    /** Takes the next range, and returns whether another one is needed. */
-    public boolean add(byte[] range) {
-        if (range.length != length()) {
+    /** Takes a piece of the current range. What a retried request delivers again is ignored. */
+    public void add(int positionInRange, byte[] piece, int pieceBytes) {
+        int from = Math.min(pieceBytes, receivedBytes - positionInRange);
+        int newBytes = pieceBytes - from;
+        int beforeTail =
+                (int) Math.max(0, Math.min(newBytes, tailPosition - position - receivedBytes));
+        checksum.update(piece, from, beforeTail);
+        tail.put(piece, from + beforeTail, newBytes - beforeTail);
+        receivedBytes += newBytes;
+    }
+
+    /**
+     * Ends the current range, given the length that the store returned. Returns whether another one
+     * is needed.
+     */
+    public boolean endRange(int foundBytes) {
+        if (foundBytes != length()) {
             return false;
         }
-        int beforeTail = (int) Math.max(0, Math.min(range.length, tailPosition - position));
-        checksum.update(range, 0, beforeTail);
-        tail.put(range, beforeTail, range.length - beforeTail);
-        position += range.length;
+        position += foundBytes;
+        receivedBytes = 0;
         return position < bytes;
     }
 

@@ -125,7 +125,10 @@ final class TransfersTest {
                 bytes[at]++;
             }
             var check = new ObjectCheck(copy, 8, true);
-            check.add(bytes);
+            // The first transfer breaks off, and is retried.
+            check.add(0, bytes, bytes.length / 2);
+            check.add(0, bytes, bytes.length);
+            check.endRange(bytes.length);
             assertThat(check.finish()).as("byte %d", at).isEqualTo(at < 0);
         }
     }
