@@ -36,6 +36,12 @@ record AppendsRow(
         // Each node has uploaded one of these by the end of the warm-up.
         var warmUp =
                 new EventTopic(cluster, "warm-up", options.limit).tier().fill(3, options.mib / 16);
+        // Large objects take so few requests that the S3 client would be compiled during the
+        // rounds.
+        var smallObjects =
+                new EventTopic(cluster, "small-objects", options.limit)
+                        .tier()
+                        .fill(10 * options.segments, 1);
         List<EventTopic> topics =
                 IntStream.rangeClosed(0, options.rounds)
                         .mapToObj(
@@ -47,11 +53,13 @@ record AppendsRow(
             topic.awaitPacked();
         }
         warmUp.awaitOffloaded();
+        smallObjects.awaitOffloaded();
         EventTopic local = topics.get(0);
         try (var consumer = new ConsumerProcess(cluster, options);
                 var appends = new SteadyAppends(cluster.vertx(), this::append)) {
             warmUpAppends();
-            consumer.readFor(warmUp, options.window.multipliedBy(10));
+            consumer.readFor(smallObjects, options.window.multipliedBy(10));
+            consumer.readFor(warmUp, options.window.multipliedBy(5));
             consumer.readFor(local, options.window.multipliedBy(2));
             IdlePriority.setForCompilers();
             IdlePriority.set(ProcessHandle.current().pid(), thread -> thread.startsWith("proxy-"));

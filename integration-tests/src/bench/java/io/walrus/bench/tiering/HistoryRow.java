@@ -68,9 +68,7 @@ record HistoryRow(
         // At this size, the journal would hide the rest. The Raft log grows until each snapshot.
         results.add(new Figure("without the journal, MiB"), side, diskMib("journal"));
         results.add(
-                new Figure("without the metadata too, MiB", 1.2),
-                side,
-                diskMib("journal", "metadata"));
+                new Figure("without the metadata too, MiB"), side, diskMib("journal", "metadata"));
     }
 
     private double diskMib(String... excludedNames) throws IOException {

@@ -46,7 +46,7 @@ public final class ObjectCheck {
         return (int) Math.min(RANGE_BYTES, bytes - position);
     }
 
-    /** Takes a piece of the current range. What a retried request delivers again is ignored. */
+    /** Takes a piece of the current range. Bytes that a retried request repeats are ignored. */
     public void add(int positionInRange, byte[] piece, int pieceBytes) {
         int from = Math.min(pieceBytes, receivedBytes - positionInRange);
         int newBytes = pieceBytes - from;
