@@ -39,8 +39,8 @@ public final class SteadyAppends implements AutoCloseable {
     }
 
     /**
-     * Waits for the appends that were sent between then and now, and returns their latencies.
-     * Earlier appends are forgotten.
+     * Waits for the appends that were sent between then and now, and returns their sorted
+     * latencies. Earlier appends are forgotten.
      */
     public double[] millisSince(long startNanos) {
         sent.removeIf(
@@ -48,6 +48,7 @@ public final class SteadyAppends implements AutoCloseable {
         return List.copyOf(sent).stream()
                 .filter(append -> append.atNanos() - startNanos >= 0)
                 .mapToDouble(append -> append.latencyMillis().await())
+                .sorted()
                 .toArray();
     }
 

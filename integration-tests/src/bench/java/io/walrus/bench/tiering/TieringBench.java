@@ -24,13 +24,13 @@ public final class TieringBench {
     private static final String USAGE =
             """
             usage: tiering [options]   what keeping history in an object store costs
-              --rows a,b       only these of reads, appends, history
+              --rows a,b       only these of reads, history, appends
               --list           print the names of the rows
               --rounds N       rounds of each comparison (3)
               --kafka          consume with Kafka's client instead of the Java client
               --mib N          reads: the size of each topic; appends uploads an eighth of it (1024)
-              --millis N       the window of latencies, and the unit of warm-ups (3000)
-              --segments N     history: the segments of 1 MiB in the shorter history (40)
+              --millis N       the unit of warm-ups; appends pools three windows of half this time (3000)
+              --segments N     history: the segments of 1 MiB in the shorter history; appends warms up with ten times as many (40)
               --delay N        the milliseconds that are added to each request to the store (30)
               --limit S        the longest wait for background work (120)
               --jvm 'FLAGS'    more flags for the nodes' JVMs
@@ -92,7 +92,11 @@ public final class TieringBench {
             return 0;
         }
         return new Comparisons(List.of(args), bench.setup(), bench.check)
-                .run(bench.rows, bench::measure, out, progress);
+                .run(
+                        ROWS.stream().filter(bench.rows::contains).toList(),
+                        bench::measure,
+                        out,
+                        progress);
     }
 
     private void measure(String row, Comparison comparison) throws Exception {
