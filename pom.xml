@@ -120,8 +120,13 @@
     <surefire.spaces>-XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m</surefire.spaces>
     <!-- Every seed, bit and interleaving of the proofs: the profile "thorough". -->
     <walrus.thorough>false</walrus.thorough>
-    <!-- Tests tagged "slow" run with the profiles "slow" and "thorough", and when -Dtest names them. -->
-    <excludedGroups>slow</excludedGroups>
+    <!-- .ci/run adds the tests tagged "slow". Each of the other tags has a step in .ci/deep. -->
+    <deep.tags>upgrades,faults,models,scale</deep.tags>
+    <excludedGroups>slow,${deep.tags}</excludedGroups>
+    <!-- All modules record their results in this file, for the summary at the end of the build. -->
+    <walrus.results>${maven.multiModuleProjectDirectory}/target/results/${maven.build.timestamp}.tsv</walrus.results>
+    <maven.build.timestamp.format>yyyyMMdd-HHmmss</maven.build.timestamp.format>
+    <shared.tests>${maven.multiModuleProjectDirectory}/integration-tests/src/shared</shared.tests>
   </properties>
 
   <dependencyManagement>
@@ -454,6 +459,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
@@ -509,6 +519,7 @@
             </environmentVariables>
             <systemPropertyVariables>
               <walrus.root>${maven.multiModuleProjectDirectory}</walrus.root>
+              <walrus.results>${walrus.results}</walrus.results>
               <java.awt.headless>true</java.awt.headless>
               <walrus.thorough>${walrus.thorough}</walrus.thorough>
               <walrus.compiler>${walrus.compiler}</walrus.compiler>
@@ -619,6 +630,30 @@
         </executions>
       </plugin>
       <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>shared-test-support</id>
+            <phase>generate-test-sources</phase>
+            <goals>
+              <goal>add-test-source</goal>
+              <goal>add-test-resource</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>${shared.tests}/java</source>
+              </sources>
+              <resources>
+                <resource>
+                  <directory>${shared.tests}/resources</directory>
+                </resource>
+              </resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
         <version>3.11.0</version>
@@ -627,6 +662,7 @@
             <includes>
               <include>src/main/java/**/*.java</include>
               <include>src/test/java/**/*.java</include>
+              <include>src/shared/java/**/*.java</include>
               <!-- The example does not inherit from this POM, so it is formatted and linted with the node. -->
               <include>examples/src/*/java/**/*.java</include>
             </includes>
@@ -716,6 +752,13 @@
     </profile>
     <profile>
       <id>slow</id>
+      <properties>
+        <excludedGroups>${deep.tags}</excludedGroups>
+      </properties>
+    </profile>
+    <profile>
+      <!-- A test that -Dtest names runs whatever its tags are. -->
+      <id>all-tags</id>
       <activation>
         <property>
           <name>test</name>

@@ -210,6 +210,29 @@
           </systemPropertyVariables>
         </configuration>
       </plugin>
+      <!-- This module is the last, so it prints the slowest classes of all modules, and what did not run. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>summary</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>${shared.tests}/java/io/walrus/testing/TestSummary.java</argument>
+                <argument>print</argument>
+                <argument>${walrus.results}</argument>
+                <argument>${excludedGroups}</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 

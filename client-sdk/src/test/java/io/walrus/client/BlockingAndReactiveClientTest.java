@@ -78,7 +78,9 @@ class BlockingAndReactiveClientTest {
             names = {"WORKER", "VIRTUAL_THREAD"})
     void aVerticleThatMayWaitWaitsWithAClientOfItsOwnAndWithOneThatItWasGiven(
             ThreadingModel threads) {
-        assumeTrue(threads == ThreadingModel.WORKER || Runtime.version().feature() >= 21);
+        assumeTrue(
+                threads == ThreadingModel.WORKER || Runtime.version().feature() >= 21,
+                "this JVM has no virtual threads");
         ScriptedServer server = server();
         WalrusClient given = client(server);
         var own = new AtomicReference<WalrusClient>();

@@ -107,7 +107,7 @@ class ConsumersInVerticlesTest {
     }
 
     @Test
-    @EnabledForJreRange(min = JRE.JAVA_21)
+    @EnabledForJreRange(min = JRE.JAVA_21, disabledReason = "this JVM has no virtual threads")
     void handlersOnVirtualThreadsAwaitConcurrentlyInAWorkerAndInOrderInAReader() {
         app.fill("a", "b", "c");
         Promise<Void> allStarted = Promise.promise();
