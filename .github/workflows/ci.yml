@@ -15,7 +15,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
         with:
@@ -26,10 +26,10 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
-          cache: maven
-      # The script installs Java 21 and 23 with micromamba.
+      # The script installs SeaweedFS and further JDKs with micromamba.
       - uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run
+      # It needs root to install packages, mount disks and create networks.
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
