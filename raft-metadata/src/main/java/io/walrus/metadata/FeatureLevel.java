@@ -33,6 +33,10 @@ import java.util.concurrent.CompletionStage;
  * use, and compressed and compacted segments.</td></tr>
  * <tr><td>10</td><td>The formats that are new in version 0.4.0, such as batches that are stored whole.</td></tr>
  * </table>
+ *
+ * <p>These levels are released, so no format may be added to them. All new formats of version 0.5.0
+ * share level 11. Add that level with the first of them, because a level that enables nothing would
+ * only prevent a downgrade.
  */
 public final class FeatureLevel {
     /** The level of the first release. */
