@@ -125,7 +125,8 @@ class ReleasedApiTest {
         SortedSet<String> current = new TreeSet<>();
         for (String line : Files.readAllLines(file)) {
             if (line.startsWith(" ")) {
-                current.add(line.trim());
+                // The line of an empty string constant ends with a space.
+                current.add(line.stripLeading());
             } else {
                 current = types.computeIfAbsent(line, name -> new TreeSet<>());
             }

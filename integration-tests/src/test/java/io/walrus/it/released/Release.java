@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The released versions, oldest first. The first two share a version number, so they are named
@@ -16,12 +17,22 @@ public enum Release {
     B1F7DEC("b1f7dec"),
     EE2936D("ee2936d"),
     V0_2_0("0abdb27"),
-    V0_3_0("b16573b");
+    V0_3_0("b16573b"),
+    V0_4_0("063f2d5a");
 
     private final String commit;
 
     Release(String commit) {
         this.commit = commit;
+    }
+
+    /** Returns the release with this {@link #commit}. */
+    public static Release of(String commit) {
+        return Stream.of(values()).filter(one -> one.commit.equals(commit)).findAny().orElseThrow();
+    }
+
+    public boolean isAtLeast(Release other) {
+        return compareTo(other) >= 0;
     }
 
     /** Returns the abbreviated hash of the released commit. */

@@ -2,6 +2,7 @@ package io.walrus.it.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.json.JsonObject;
 import io.walrus.it.kafka.KafkaClients;
 import java.io.IOException;
 import java.net.URI;
@@ -40,6 +41,8 @@ class ReleasedHttpTest {
     private static final Pattern TYPE = Pattern.compile("(?m)^# TYPE (\\w+) (\\w+)$");
     private static final Pattern LABEL = Pattern.compile("(\\w+)=\"(?:[^\"\\\\]|\\\\.)*\"");
 
+    private static final String TOKEN = "token-of-operator";
+
     @TempDir private static Path dir;
     private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static JarNode node;
@@ -50,18 +53,33 @@ class ReleasedHttpTest {
     static void startNodeThatHasDoneSomeWork(Release release) throws Exception {
         List<String> lines = release.lines("http.txt");
         boolean usesKafka = lines.stream().anyMatch(line -> line.startsWith("kafka "));
-        List<String> flags = usesKafka ? List.of("--kafka-port", "0") : List.of();
-        node = JarNode.start(dir.resolve(release.commit()), Map.of(), flags);
+        var flags = new ArrayList<String>(usesKafka ? List.of("--kafka-port", "0") : List.of());
+        var environment = new HashMap<String, String>();
+        if (needsToken(release)) {
+            environment.put("WALRUS_CLUSTER_SECRET", "secret");
+            environment.put("WALRUS_MONITOR_CHECK_MS", "100");
+            flags.add("--tokens=" + Release.V0_3_0.file("tokens.json"));
+            flags.add("--object-store=" + dir.resolve("store"));
+        }
+        node = JarNode.start(dir.resolve(release.commit()), environment, flags);
         try (var connection = new WireConnection(node.clientPort())) {
+            if (needsToken(release)) {
+                assertThat(connection.ask("AUTH " + TOKEN)).isEqualTo("OK");
+            }
             for (String line : lines) {
                 if (line.startsWith("> ")) {
-                    assertThat(connection.ask(line.substring(2))).isEqualTo("OK");
+                    assertThat(connection.ask(line.substring(2))).startsWith("OK");
                 } else if (line.startsWith("kafka ")) {
                     String[] words = line.split(" ");
                     commitFirstOffset(words[1], words[2]);
                 }
             }
         }
+    }
+
+    /** Actions are refused without a login. */
+    private static boolean needsToken(Release release) {
+        return release.isAtLeast(Release.V0_4_0);
     }
 
     private static void commitFirstOffset(String group, String topic) throws Exception {
@@ -79,14 +97,29 @@ class ReleasedHttpTest {
     }
 
     @Test
-    void everyReleasedPathAnswersInItsReleasedForm() {
+    void everyReleasedPathAnswersInItsReleasedForm() throws IOException {
         // Events, cursors and groups are sampled once a second.
         await().untilAsserted(() -> assertThat(faultsOfPaths()).isEmpty());
+        for (String line : release.lines("http.txt")) {
+            if (line.startsWith("action ")) {
+                String[] parts = line.split(" ", 3);
+                previewAndConfirm("/api/v1/actions/" + parts[1], parts[2]);
+            }
+        }
     }
 
     @Test
     void everyReleasedMetricIsThereWithItsTypeAndLabels() {
         await().untilAsserted(() -> assertThat(faultsOfMetrics()).isEmpty());
+    }
+
+    private void previewAndConfirm(String path, String body) throws IOException {
+        // A redrive is refused until the dead letter has been written in the background.
+        await().untilAsserted(() -> post(path + "/preview", body));
+        JsonObject preview = post(path + "/preview", body);
+        assertThat(preview.getJsonArray("consequences")).as(body).isNotEmpty();
+        JsonObject result = post(path, preview.getJsonObject("request").encode());
+        assertThat(result.getString("message")).as(body).isNotEmpty();
     }
 
     private List<String> faultsOfPaths() throws IOException {
@@ -139,7 +172,7 @@ class ReleasedHttpTest {
     }
 
     private static ConditionFactory await() {
-        return Awaitility.await().atMost(Duration.ofSeconds(30));
+        return Awaitility.await().atMost(Duration.ofSeconds(30)).pollDelay(Duration.ZERO);
     }
 
     private static Map<String, Set<String>> labels(String page) {
@@ -152,11 +185,30 @@ class ReleasedHttpTest {
         return labels;
     }
 
-    private static HttpResponse<String> get(String path) throws IOException {
+    private JsonObject post(String path, String body) throws IOException {
+        HttpResponse<String> response =
+                send(
+                        path,
+                        HttpRequest.newBuilder()
+                                .header("Content-Type", "application/json")
+                                .POST(HttpRequest.BodyPublishers.ofString(body)));
+        assertThat(response.statusCode())
+                .as("%s %s: %s", path, body, response.body())
+                .isEqualTo(200);
+        return new JsonObject(response.body());
+    }
+
+    private HttpResponse<String> get(String path) throws IOException {
+        return send(path, HttpRequest.newBuilder());
+    }
+
+    private HttpResponse<String> send(String path, HttpRequest.Builder request) throws IOException {
+        if (needsToken(release)) {
+            request.header("Authorization", "Bearer " + TOKEN);
+        }
         URI uri = URI.create("http://127.0.0.1:" + node.httpPort() + path);
         try {
-            return HTTP.send(
-                    HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
+            return HTTP.send(request.uri(uri).build(), HttpResponse.BodyHandlers.ofString());
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(interrupted);

@@ -28,6 +28,7 @@ class ReleasedKafkaTest {
     void releasedVersionsAreOfferedAndReleasedUsersLogIn(@TempDir Path dir) throws Exception {
         var lines = new ArrayList<>(Release.V0_2_0.lines("kafka.txt"));
         lines.addAll(Release.V0_3_0.lines("kafka.txt"));
+        lines.addAll(Release.V0_4_0.lines("kafka.txt"));
         var released = new ArrayList<String>();
         for (String line : lines) {
             String[] cells = line.split(" +");

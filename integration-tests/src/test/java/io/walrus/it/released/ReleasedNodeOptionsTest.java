@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.walrus.it.process.WalrusJar;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,7 +110,10 @@ class ReleasedNodeOptionsTest {
             throws IOException {
         var args = new ArrayList<String>(List.of("node", "--print-config"));
         args.addAll(flags);
-        JarCommand run = JarCommand.run(environment, "", args);
+        // The launcher would have no class archive for a node that ends at once.
+        Process process =
+                WalrusJar.start(WalrusJar.path(), environment, args.toArray(String[]::new));
+        WalrusJar.Result run = WalrusJar.await(process, new byte[0]);
         if (run.exitCode() != 0) {
             // The certificates and the tokens file that the rows name do not exist.
             assertThat(run.err().lines().filter(line -> !line.contains("is relative to")))

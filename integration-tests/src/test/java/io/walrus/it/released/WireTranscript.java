@@ -1,13 +1,14 @@
 package io.walrus.it.released;
 
-import io.vertx.core.json.Json;
-import io.vertx.core.json.JsonObject;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -105,6 +106,7 @@ final class WireTranscript implements AutoCloseable {
         try {
             Awaitility.await()
                     .atMost(PATIENCE)
+                    .pollDelay(Duration.ZERO)
                     .until(() -> ReplyPattern.fault(expected, last[0] = question.ask()).isEmpty());
         } catch (ConditionTimeoutException never) {
             faults.add(request + ": " + ReplyPattern.fault(expected, String.valueOf(last[0])));
@@ -127,13 +129,13 @@ final class WireTranscript implements AutoCloseable {
 
     /**
      * {@code node NAME [VARIABLE=VALUE…] [FLAG…]}, {@code kill NAME}, {@code exit NAME CODE},
-     * {@code keep KEY}.
+     * {@code keep KEY [hex]}.
      */
-    private void direct(String[] words) {
+    private void direct(String[] words) throws IOException {
         String name = words[1];
         switch (words[0]) {
             case "node" -> nodes.put(name, start(name, List.of(words).subList(2, words.length)));
-            case "keep" -> kept.put(name, Json.encode(new JsonObject(lastReply).getValue(name)));
+            case "keep" -> kept.put(name, lastValue(name, words.length > 2));
             case "kill" -> nodes.get(name).process().kill();
             case "exit" -> {
                 String code = Integer.toString(nodes.get(name).process().awaitExit());
@@ -146,11 +148,18 @@ final class WireTranscript implements AutoCloseable {
         }
     }
 
+    /** Returns the value of a key at any depth of the last reply, as JSON or as an i64 in hex. */
+    private String lastValue(String key, boolean isHex) throws IOException {
+        JsonNode reply = new ObjectMapper().readTree(lastReply);
+        JsonNode value = reply.has(key) ? reply.get(key) : reply.findPath(key);
+        return isHex ? HexFormat.of().toHexDigits(value.asLong()) : value.toString();
+    }
+
     private JarNode start(String name, List<String> words) {
         var environment = new HashMap<String, String>();
         var flags = new ArrayList<String>();
         for (String word : words) {
-            String meant = word;
+            String meant = word.replace("{store}", dir.resolve("store").toString());
             for (Map.Entry<String, JarNode> node : nodes.entrySet()) {
                 meant =
                         meant.replace(
