@@ -2,18 +2,23 @@ package io.walrus.it.data;
 
 import static org.awaitility.Awaitility.await;
 
+import io.walrus.client.WalrusClientOptions;
+import io.walrus.it.kafka.KafkaClients;
 import io.walrus.it.process.LoadedJar;
 import io.walrus.it.process.NodeUnderTest;
 import io.walrus.it.process.NodesUnderTest;
 import io.walrus.it.process.WalrusJar;
 import io.walrus.it.process.Wire;
+import io.walrus.it.released.Release;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +32,8 @@ import java.util.stream.Collectors;
  * All nodes of a cluster, below one directory. Their addresses for each other are in their files,
  * so they are the same wherever the files are opened: of a part of the loopback network that
  * nothing else uses, and in use by one test of this machine at a time.
+ *
+ * <p>From 0.4.0 on, the cluster requires a login and has an object store.
  */
 final class FixedCluster implements AutoCloseable {
 
@@ -38,11 +45,21 @@ final class FixedCluster implements AutoCloseable {
     private static final Map<String, String> SMALL_SEGMENTS =
             NodesUnderTest.smallSegments(10, 20_000);
 
+    private static final String TOKEN = "token-of-operator";
+
+    /**
+     * Links to the cluster's directory while it runs. The metadata contains the absolute path of
+     * the object store, so that path must be the same on every machine.
+     */
+    private static final Path LINK = Path.of("/tmp/walrus-fixed-cluster");
+
     private final FileChannel turn;
+    private final String token;
     private final List<Member> nodes = new ArrayList<>();
     private final List<Wire> wires = new ArrayList<>();
 
-    private FixedCluster(FileChannel turn) {
+    private FixedCluster(FileChannel turn, String token) {
+        this.token = token;
         this.turn = turn;
     }
 
@@ -51,9 +68,11 @@ final class FixedCluster implements AutoCloseable {
      *
      * @param moreFlags further flags by node id
      */
-    static FixedCluster start(Path dir, int count, IntFunction<List<String>> moreFlags)
+    static FixedCluster start(
+            Release release, Path dir, int count, IntFunction<List<String>> moreFlags)
             throws IOException {
         return start(
+                release,
                 dir,
                 count,
                 id -> {
@@ -62,24 +81,27 @@ final class FixedCluster implements AutoCloseable {
                             List.of("--log-file", dir.resolve("node" + id + ".txt").toString()));
                     return flags;
                 },
-                flags -> new Member.OfProcess(NodeUnderTest.launch(SMALL_SEGMENTS, flags)));
+                flags -> new Member.OfProcess(NodeUnderTest.launch(variables(release), flags)));
     }
 
     /** As {@link #start}, with today's nodes in this JVM. */
-    static FixedCluster embed(Path dir, int count, IntFunction<List<String>> moreFlags)
+    static FixedCluster embed(
+            Release release, Path dir, int count, IntFunction<List<String>> moreFlags)
             throws IOException {
         return start(
+                release,
                 dir,
                 count,
                 moreFlags,
                 flags -> {
-                    SMALL_SEGMENTS.forEach(
-                            (variable, value) -> flags.addAll(List.of(variable, value)));
+                    variables(release)
+                            .forEach((variable, value) -> flags.addAll(List.of(variable, value)));
                     return Member.Embedded.launch(flags);
                 });
     }
 
     private static FixedCluster start(
+            Release release,
             Path dir,
             int count,
             IntFunction<List<String>> moreFlags,
@@ -90,9 +112,19 @@ final class FixedCluster implements AutoCloseable {
                         Path.of(System.getProperty("java.io.tmpdir"), "walrus-members.lock"),
                         StandardOpenOption.CREATE,
                         StandardOpenOption.WRITE);
-        var members = new FixedCluster(turn);
+        var members = new FixedCluster(turn, isSecured(release) ? TOKEN : "");
         try {
             turn.lock();
+            Files.deleteIfExists(LINK);
+            if (isSecured(release)) {
+                Files.createSymbolicLink(LINK, dir.toAbsolutePath());
+                Files.createDirectories(dir.resolve("store"));
+                Files.writeString(dir.resolve("token"), TOKEN);
+                Files.copy(
+                        Release.V0_3_0.file("tokens.json"),
+                        dir.resolve("tokens.json"),
+                        StandardCopyOption.REPLACE_EXISTING);
+            }
             boolean isNew = !Files.exists(dir.resolve("node1"));
             for (int id = 1; id <= count; id++) {
                 List<String> flags = flags(dir, id, count, isNew);
@@ -104,13 +136,27 @@ final class FixedCluster implements AutoCloseable {
             }
             for (Member node : members.nodes) {
                 node.awaitReady();
-                members.wires.add(new Wire(node.clientPort()));
+                members.wires.add(new Wire(node.clientPort()).loggedIn(members.token));
             }
             return members;
         } catch (IOException | RuntimeException failed) {
             members.close();
             throw failed;
         }
+    }
+
+    private static boolean isSecured(Release release) {
+        return release.isAtLeast(Release.V0_4_0);
+    }
+
+    private static Map<String, String> variables(Release release) {
+        var variables = new HashMap<>(SMALL_SEGMENTS);
+        if (isSecured(release)) {
+            variables.put("WALRUS_CLUSTER_SECRET", "secret");
+            variables.put("WALRUS_TOKENS_FILE", LINK.resolve("tokens.json").toString());
+            variables.put("WALRUS_OBJECT_STORE", LINK.resolve("store").toString());
+        }
+        return variables;
     }
 
     private static List<String> flags(Path dir, int id, int count, boolean isNew) {
@@ -134,7 +180,24 @@ final class FixedCluster implements AutoCloseable {
         return nodes.stream().map(node -> "127.0.0.1:" + node.clientPort()).toList();
     }
 
-    String kafkaAddresses() {
+    WalrusClientOptions clientOptions() {
+        var options =
+                new WalrusClientOptions()
+                        .setAddresses(addresses())
+                        .setRequestTimeoutMillis((int) KafkaClients.TIMEOUT.toMillis());
+        return token.isEmpty() ? options : options.setToken(token);
+    }
+
+    /** Opens another connection to the first node. */
+    Wire logIn(String login) throws IOException {
+        return new Wire(nodes.get(0).clientPort()).loggedIn(login);
+    }
+
+    KafkaClients kafka() {
+        return new KafkaClients(kafkaAddresses(), token);
+    }
+
+    private String kafkaAddresses() {
         return nodes.stream()
                 .map(node -> "127.0.0.1:" + node.kafkaPort())
                 .collect(Collectors.joining(","));
@@ -143,6 +206,9 @@ final class FixedCluster implements AutoCloseable {
     /** Runs a {@code walrus} command against the cluster, and returns its output if it succeeds. */
     String run(String... words) throws IOException {
         var args = new ArrayList<String>(List.of("--addr", String.join(",", addresses())));
+        if (!token.isEmpty()) {
+            args.addAll(List.of("--token-file", LINK.resolve("token").toString()));
+        }
         args.addAll(List.of(words));
         WalrusJar.Result result = LoadedJar.run(WalrusJar.path(), args.toArray(String[]::new));
         if (result.exitCode() != 0) {
@@ -235,6 +301,7 @@ final class FixedCluster implements AutoCloseable {
             wire.close();
         }
         kill();
+        Files.deleteIfExists(LINK);
         turn.close();
     }
 }

@@ -12,7 +12,6 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.OffsetRange;
 import io.walrus.client.WalrusClient;
-import io.walrus.client.WalrusClientOptions;
 import io.walrus.it.kafka.KafkaClients;
 import io.walrus.it.kafka.NativeRecords;
 import io.walrus.protocol.StoredRecord;
@@ -61,13 +60,8 @@ final class RecordTopics implements AutoCloseable {
 
     RecordTopics(FixedCluster members) {
         this.members = members;
-        this.client =
-                WalrusClient.create(
-                        vertx,
-                        new WalrusClientOptions()
-                                .setAddresses(members.addresses())
-                                .setRequestTimeoutMillis((int) TIMEOUT.toMillis()));
-        this.kafka = new KafkaClients(members.kafkaAddresses());
+        this.client = WalrusClient.create(vertx, members.clientOptions());
+        this.kafka = members.kafka();
     }
 
     /** Returns the flags that a node needs for these topics. Rebalancing would add segments. */

@@ -37,7 +37,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Today's nodes open the directories and backups of released nodes, find everything in them, and
  * continue.
  */
-@Tag("exhaustive")
 @Tag("slow")
 class ReleasedNodesTest {
 
@@ -48,7 +47,7 @@ class ReleasedNodesTest {
 
     private FixedCluster members;
     private int asked;
-    private String commit;
+    private Release release;
 
     @ParameterizedTest
     @ValueSource(
@@ -57,7 +56,8 @@ class ReleasedNodesTest {
                 "b1f7dec/three-nodes",
                 "ee2936d/three-nodes-killed",
                 "0abdb27/three-nodes-killed",
-                "b16573b/three-nodes-killed"
+                "b16573b/three-nodes-killed",
+                "063f2d5a/three-nodes-killed"
             })
     void directoriesOfKilledNodesOpen(String name) throws Exception {
         findEverythingAndContinue(name);
@@ -69,12 +69,12 @@ class ReleasedNodesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"0abdb27", "b16573b"})
-    void backupIsRestored(String release) throws Exception {
-        commit = release;
-        AcknowledgedEntries promised = promisedBy(commit + "/three-nodes-killed");
-        unpack(commit + "/backup");
-        try (FixedCluster started = FixedCluster.embed(dir, 1, RecordTopics::nodeFlags)) {
+    @ValueSource(strings = {"0abdb27", "b16573b", "063f2d5a"})
+    void backupIsRestored(String commit) throws Exception {
+        release = Release.of(commit);
+        AcknowledgedEntries promised = promisedBy(release.commit() + "/three-nodes-killed");
+        unpack(release.commit() + "/backup");
+        try (FixedCluster started = FixedCluster.embed(release, dir, 1, RecordTopics::nodeFlags)) {
             members = started;
             members.run("restore", dir.resolve("backup").toString());
             findEverything(promised, TransactionalTopics.CURSOR_AT_BACKUP);
@@ -83,8 +83,9 @@ class ReleasedNodesTest {
 
     @Test
     void singleTopicOfAnOldBackupGetsItsKafkaOffsets() throws Exception {
+        release = Release.V0_2_0;
         unpack("0abdb27/backup");
-        try (FixedCluster started = FixedCluster.embed(dir, 1, RecordTopics::nodeFlags)) {
+        try (FixedCluster started = FixedCluster.embed(release, dir, 1, RecordTopics::nodeFlags)) {
             members = started;
             members.run("restore", dir.resolve("backup").toString(), "--topic=orders", "--as=copy");
             assertThat(ask("COMMITS copy@0")).contains("\"shipping\":6");
@@ -93,15 +94,18 @@ class ReleasedNodesTest {
     }
 
     private void findEverythingAndContinue(String name) throws Exception {
-        commit = name.substring(0, name.indexOf('/'));
+        release = Release.of(name.substring(0, name.indexOf('/')));
         AcknowledgedEntries promised = promisedBy(name);
         unpack(name);
         boolean hasRecords = !promised.recordTopics().isEmpty();
         IntFunction<List<String>> flags = hasRecords ? RecordTopics::nodeFlags : id -> List.of();
         Map<String, Map<String, String>> entries = entriesOf(promised);
-        try (FixedCluster started = FixedCluster.embed(dir, promised.members(), flags)) {
+        try (FixedCluster started = FixedCluster.embed(release, dir, promised.members(), flags)) {
             members = started;
             findEverything(promised, TransactionalTopics.CURSOR_AT_KILL);
+            if (hasPackedTopicsAndUsers()) {
+                new PackedTopics(members).checkBatchesAreWhole();
+            }
             checkEntries(entries);
             for (String topic : entries.keySet()) {
                 for (int n = 0; n < members.count(); n++) {
@@ -114,7 +118,7 @@ class ReleasedNodesTest {
             }
             members.stop();
         }
-        try (FixedCluster again = FixedCluster.embed(dir, promised.members(), flags)) {
+        try (FixedCluster again = FixedCluster.embed(release, dir, promised.members(), flags)) {
             members = again;
             checkTopics(promised);
             checkEntries(entries);
@@ -165,15 +169,23 @@ class ReleasedNodesTest {
         if (hasTransactions()) {
             new TransactionalTopics(members).check(delegatedOffset);
         }
+        if (hasPackedTopicsAndUsers()) {
+            new PackedTopics(members).check();
+            StoredPolicy.check(members);
+        }
     }
 
     private boolean hasTransactions() {
-        return commit.equals(Release.V0_3_0.commit());
+        return release.isAtLeast(Release.V0_3_0);
+    }
+
+    private boolean hasPackedTopicsAndUsers() {
+        return release.isAtLeast(Release.V0_4_0);
     }
 
     /** The directory that the release backed this cluster up to takes the next backup. */
     private void checkBackupContinues() throws IOException {
-        unpack(commit + "/backup");
+        unpack(release.commit() + "/backup");
         String backup = dir.resolve("backup").toString();
         members.run("backup", backup);
         members.run("backup", backup, "--verify");
@@ -214,6 +226,9 @@ class ReleasedNodesTest {
         }
         if (hasTransactions()) {
             expected.addAll(TransactionalTopics.NAMES);
+        }
+        if (hasPackedTopicsAndUsers()) {
+            expected.addAll(PackedTopics.NAMES);
         }
         assertThat(JSON.readValue(ask("TOPICS"), String[].class))
                 .containsExactlyInAnyOrderElementsOf(expected);
@@ -356,7 +371,10 @@ class ReleasedNodesTest {
     }
 
     private static void eventually(ThrowingRunnable check) {
-        await().atMost(Duration.ofSeconds(90)).pollInSameThread().untilAsserted(check);
+        await().atMost(Duration.ofSeconds(90))
+                .pollDelay(Duration.ZERO)
+                .pollInSameThread()
+                .untilAsserted(check);
     }
 
     private String placeOf(String append) throws IOException {

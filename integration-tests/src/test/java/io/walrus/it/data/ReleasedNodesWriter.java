@@ -9,6 +9,7 @@ import io.walrus.it.data.AcknowledgedEntries.Group;
 import io.walrus.it.data.AcknowledgedEntries.Numbered;
 import io.walrus.it.data.AcknowledgedEntries.Topic;
 import io.walrus.it.data.AcknowledgedEntries.Trimmed;
+import io.walrus.it.released.Release;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.node.assembly.directory.ClusterRecovery;
 import java.io.IOException;
@@ -61,11 +62,16 @@ final class ReleasedNodesWriter {
 
     public static void main(String[] args) throws Exception {
         Path to = Files.createDirectories(Path.of(args[0]));
+        Release release = Release.of(to.getFileName().toString());
         Path dir = Files.createTempDirectory("released-nodes");
         Path backup = Files.createTempDirectory("released-backup");
-        try (FixedCluster members = FixedCluster.start(dir, NODES, RecordTopics::nodeFlags);
+        try (FixedCluster members =
+                        FixedCluster.start(release, dir, NODES, RecordTopics::nodeFlags);
                 var records = new RecordTopics(members)) {
             var writer = new ReleasedNodesWriter(dir, members);
+            var packed = new PackedTopics(members);
+            packed.write();
+            StoredPolicy.write(members);
             writer.writeAll();
             records.write(dir);
             new AcknowledgedEntries(
@@ -81,9 +87,10 @@ final class ReleasedNodesWriter {
             members.run("backup", snapshots);
             var transactional = new TransactionalTopics(members);
             transactional.write();
+            packed.awaitMerges();
             writer.moveCursorsUntilThereAreSnapshots();
             transactional.moveCursorTo(TransactionalTopics.CURSOR_AT_BACKUP);
-            members.run("backup", snapshots);
+            members.run("backup", snapshots, "--with-passwords");
             transactional.moveCursorTo(TransactionalTopics.CURSOR_AT_KILL);
             members.kill();
         }
@@ -91,6 +98,7 @@ final class ReleasedNodesWriter {
         pack(backup, to.resolve("backup.zip"));
 
         try (ClusterRecovery killed = ClusterRecovery.open(dir.resolve("node1"))) {
+            PackedTopics.checkSegments(killed.stored().state());
             Files.write(
                     to.resolve("state.json"),
                     new MetadataCodec().encodeState(killed.stored().state()));

@@ -51,7 +51,7 @@ final class TransactionalTopics {
 
     TransactionalTopics(FixedCluster members) {
         this.members = members;
-        this.kafka = new KafkaClients(members.kafkaAddresses());
+        this.kafka = members.kafka();
     }
 
     /** Leaves one native transaction and one of Kafka open. */
