@@ -2,19 +2,19 @@ package io.walrus.it.upgrade;
 
 import io.walrus.it.released.Release;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
-import org.junit.jupiter.api.Assumptions;
 
 /**
  * The runnable jar of a released version, built from its commit.
@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Assumptions;
  * <p>That takes Maven up to a minute of a processor, so it is done once for each clone. The jar is
  * kept in a directory which {@code mvn clean} leaves alone and which tells git to ignore it; remove
  * it to have it built again. Clones that name the same directory with {@code
- * -Dwalrus.released.dir=DIR} share their jars. Where a jar cannot be built, since the history or an
- * artifact is out of reach, the test that asks is skipped, and says so.
+ * -Dwalrus.released.dir=DIR} share their jars. If a jar cannot be built, the test that needs it
+ * fails.
  *
  * <p>{@code -Dwalrus.released.jar.COMMIT=FILE} takes another jar instead.
  */
@@ -37,20 +37,14 @@ final class ReleasedJar {
             MODULE.resolve(System.getProperty("walrus.released.dir", ".released"));
     private static final long MINUTES_MAX = 15;
 
-    /** What Maven says where it lacks an artifact, and not where a source does not compile. */
-    private static final Pattern OUT_OF_REACH =
-            Pattern.compile(
-                    "Could not (transfer|find) artifact|Could not resolve|in offline mode"
-                            + "|could not be resolved");
-
     /** It lives for half a minute: the optimizing compiler would cost more than it brings. */
     private static final Map<String, String> SHORT_LIFE =
             Map.of("MAVEN_OPTS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC");
 
     private ReleasedJar() {}
 
-    /** Builds it if need be; skips the test if that cannot be done here. */
-    static Path path(Release release) throws IOException {
+    /** Builds the jar if necessary. Threads and processes take turns, so only one builds it. */
+    static synchronized Path path(Release release) throws IOException {
         String commit = release.commit();
         String given = System.getProperty("walrus.released.jar." + commit);
         if (given != null) {
@@ -58,7 +52,18 @@ final class ReleasedJar {
         }
         Path jar = HOME.resolve(commit).resolve("walrus.jar");
         if (!Files.exists(jar)) {
-            build(commit, jar);
+            Files.createDirectories(jar.getParent());
+            Files.writeString(HOME.resolve(".gitignore"), "*\n");
+            try (FileChannel turn =
+                    FileChannel.open(
+                            jar.resolveSibling("build.lock"),
+                            StandardOpenOption.CREATE,
+                            StandardOpenOption.WRITE)) {
+                turn.lock();
+                if (!Files.exists(jar)) {
+                    build(commit, jar);
+                }
+            }
         }
         return jar;
     }
@@ -69,12 +74,15 @@ final class ReleasedJar {
         try {
             unpackSource(commit, work);
             runMaven(commit, work);
-            Files.createDirectories(jar.getParent());
-            Files.writeString(HOME.resolve(".gitignore"), "*\n");
             // The first move may copy between file systems. The second makes the jar appear whole.
             Path fresh = jar.resolveSibling(work.getFileName() + ".tmp");
             Files.move(work.resolve("node/target/walrus.jar"), fresh);
             Files.move(fresh, jar, StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException failed) {
+            throw new IOException(
+                    "cannot build release %1$s (to use a jar that you have, set -Dwalrus.released.jar.%1$s=FILE): %2$s"
+                            .formatted(commit, failed.getMessage()),
+                    failed);
         } finally {
             remove(work);
         }
@@ -89,7 +97,9 @@ final class ReleasedJar {
                         Map.of(),
                         List.of("git", "archive", "--format=zip", "--output=" + zip, commit));
         if (git.exitCode() != 0) {
-            skip("git has no commit " + commit + " here (a shallow clone?): " + git.said());
+            throw new IOException(
+                    "git cannot export the commit; in a shallow clone, run 'git fetch --unshallow': "
+                            + git.said());
         }
         try (var in = new ZipInputStream(Files.newInputStream(zip))) {
             for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
@@ -117,12 +127,9 @@ final class ReleasedJar {
         }
         command.add("package");
         Ended maven = run(work, SHORT_LIFE, command);
-        if (maven.exitCode() != 0 && OUT_OF_REACH.matcher(maven.said()).find()) {
-            skip("Maven lacks an artifact to build " + commit + ": " + maven.said());
-        }
         if (maven.exitCode() != 0) {
-            throw new IllegalStateException(
-                    "expected %s to build, came exit code %d from %s: %s"
+            throw new IOException(
+                    "expected %s to build, got exit code %d from %s: %s"
                             .formatted(commit, maven.exitCode(), command, maven.said()));
         }
     }
@@ -144,7 +151,7 @@ final class ReleasedJar {
             process = builder.start();
         } catch (IOException missing) {
             Files.delete(said);
-            return skip(command.get(0) + " cannot be run: " + missing.getMessage());
+            throw missing;
         }
         try {
             if (!process.waitFor(MINUTES_MAX, TimeUnit.MINUTES)) {
@@ -160,12 +167,6 @@ final class ReleasedJar {
             process.destroyForcibly();
             Files.delete(said);
         }
-    }
-
-    private static <T> T skip(String why) {
-        String line = "SKIPPED, an upgrade of the released version was NOT tested: " + why;
-        System.err.println("[WARN] upgrade: " + line);
-        return Assumptions.abort(line);
     }
 
     private static void remove(Path dir) throws IOException {
