@@ -29,8 +29,6 @@ import java.util.function.Supplier;
  */
 final class ReleasedWriter implements AutoCloseable {
 
-    private static final long PAUSE_NANOS = 40_000_000;
-
     /**
      * A busy machine may store less than the writer offers, and a growing backlog would time out.
      */
@@ -40,6 +38,7 @@ final class ReleasedWriter implements AutoCloseable {
     private final int client;
     private final String topic;
     private final Supplier<String> values;
+    private final long pauseNanos;
     private final int timeoutMillis;
     private final Process process;
     private final Map<String, PutCall> calls = new ConcurrentHashMap<>();
@@ -57,12 +56,14 @@ final class ReleasedWriter implements AutoCloseable {
             int client,
             String topic,
             Supplier<String> values,
+            long pauseNanos,
             int timeoutMillis)
             throws IOException {
         this.recorder = recorder;
         this.client = client;
         this.topic = topic;
         this.values = values;
+        this.pauseNanos = pauseNanos;
         this.timeoutMillis = timeoutMillis;
         this.process =
                 new ProcessBuilder(
@@ -102,7 +103,7 @@ final class ReleasedWriter implements AutoCloseable {
                     lines.write(value + "\n");
                     lines.flush();
                 }
-                LockSupport.parkNanos(PAUSE_NANOS);
+                LockSupport.parkNanos(pauseNanos);
             }
         } catch (IOException itEnded) {
             unknown.add("the client's process takes no more: " + itEnded);

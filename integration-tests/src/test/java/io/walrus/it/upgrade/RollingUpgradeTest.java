@@ -1,7 +1,6 @@
 package io.walrus.it.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.internal.PasswordToken;
@@ -46,6 +45,8 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -62,13 +63,15 @@ import org.junit.jupiter.api.io.TempDir;
  * feature level, serves Kafka clients throughout, and is backed up by the other version's command.
  * With 0.2.0, transactions are refused until the level is raised. With 0.3.0, one stays open across
  * each restart, and each mix of versions compacts a topic and takes a compressed batch. That
- * cluster requires a token throughout, and gets a user at level 10.
+ * cluster requires a token throughout, and gets a user at level 10. With 0.4.0, the cluster is at
+ * level 10 throughout, so batches stay compressed, and a {@link TieredLedger} runs too.
+ *
+ * <p>The tests of all releases but the newest have the tag {@code upgrades}.
  *
  * <p>Nothing acknowledged is lost or stored twice, and order holds. While all nodes run, of
  * whatever version, every call succeeds; while one is away, calls fail in no other way than they
  * always do then.
  */
-@Tag("exhaustive")
 @Tag("slow")
 class RollingUpgradeTest {
 
@@ -108,11 +111,45 @@ class RollingUpgradeTest {
     private final HistoryRecorder recorder = new HistoryRecorder();
     private FaultyCluster cluster;
     private MachineMonitor machine;
+    private long pauseNanos = PAUSE_NANOS;
 
     /** Each waits until one kind of client has made progress. */
     private final List<Runnable> awaitClients = new ArrayList<>();
 
     @Test
+    void fifthReleaseIsUpgradedAndRolledBackWithUsersAndTieredTopics() throws Exception {
+        Path released = jarOf(Release.V0_4_0);
+        // A lighter load leaves the processors to the restarts and the checks between them.
+        pauseNanos = 5 * PAUSE_NANOS;
+        var environment = new HashMap<String, String>(NodesUnderTest.smallSegments(20, 10_000));
+        environment.put(
+                "WALRUS_OBJECT_STORE", Files.createDirectory(dir.resolve("store")).toString());
+        try (var nodes = FaultyCluster.startWithKafkaAndTokens(3, dir, environment, released);
+                var transactions = new TransactionsAfterUpgrade(nodes)) {
+            cluster = nodes;
+            Files.writeString(dir.resolve("token"), nodes.token());
+            addTransactionsAndCompaction(transactions, released);
+            BatchesAfterUpgrade batches = newBatches();
+            var ledger = new TieredLedger(nodes, released, dir);
+            ledger.create();
+            Runnable useNewFeatures =
+                    () -> {
+                        assertThat(batches.roundTripStaysCompressed()).isTrue();
+                        ledger.appendAndCheck();
+                    };
+            useNewFeatures.run();
+            awaitClients.add(useNewFeatures);
+
+            upgradeAndRollBack(Release.V0_4_0, released);
+
+            awaitValues(released, BatchesAfterUpgrade.TOPIC, batches.values());
+            assertThat(featureLevel(1)).isEqualTo(10);
+            cluster.passed();
+        }
+    }
+
+    @Test
+    @Tag("upgrades")
     void fourthReleaseIsUpgradedAndRolledBackWithOpenTransactions() throws Exception {
         Path released = jarOf(Release.V0_3_0);
 
@@ -120,20 +157,8 @@ class RollingUpgradeTest {
                 var transactions = new TransactionsAfterUpgrade(nodes)) {
             cluster = nodes;
             Files.writeString(dir.resolve("token"), nodes.token());
-            run(released, "topic", "create", "prices", "--compact", "--min-dirty-ratio", "0");
-            transactions.commitAndBeginNext();
-            awaitClients.add(
-                    () ->
-                            awaitValues(
-                                    released,
-                                    TransactionsAfterUpgrade.TOPIC,
-                                    transactions.commitAndBeginNext()));
-            var price = new AtomicInteger();
-            awaitClients.add(() -> replacePrice(released, "price " + price.incrementAndGet()));
-            awaitOk("REGISTER " + BatchesAfterUpgrade.TOPIC);
-            var batches =
-                    new BatchesAfterUpgrade(
-                            new KafkaClients(nodes.kafkaBootstrapServers(), nodes.token()));
+            addTransactionsAndCompaction(transactions, released);
+            BatchesAfterUpgrade batches = newBatches();
             awaitClients.add(() -> assertThat(batches.roundTripStaysCompressed()).isFalse());
 
             upgradeAndRollBack(Release.V0_3_0, released);
@@ -145,7 +170,7 @@ class RollingUpgradeTest {
             upgrade(3);
             checkUsersAreRefused();
             raiseTheLevelFrom(9);
-            await().atMost(WAIT).until(batches::roundTripStaysCompressed);
+            await().until(batches::roundTripStaysCompressed);
             awaitValues(released, BatchesAfterUpgrade.TOPIC, batches.values());
             awaitValues(
                     released, TransactionsAfterUpgrade.TOPIC, transactions.commitAndBeginNext());
@@ -156,6 +181,7 @@ class RollingUpgradeTest {
     }
 
     @Test
+    @Tag("upgrades")
     void thirdReleaseIsUpgradedAndRolledBackUnderLoad() throws Exception {
         Path released = jarOf(Release.V0_2_0);
         // This release can hand a topic back and forth between two nodes, so the third never leads.
@@ -187,6 +213,7 @@ class RollingUpgradeTest {
     }
 
     @Test
+    @Tag("upgrades")
     void secondReleaseIsUpgradedAndRolledBackUnderLoadAndThenStoresRecords() throws Exception {
         Path released = jarOf(Release.EE2936D);
         try (var nodes = FaultyCluster.start(3, dir, SMALL_SEGMENTS, released)) {
@@ -198,6 +225,7 @@ class RollingUpgradeTest {
     }
 
     @Test
+    @Tag("upgrades")
     void firstReleaseIsUpgradedAndRolledBackUnderLoadAndThenGetsReplicas() throws Exception {
         Path released = jarOf(Release.B1F7DEC);
         try (var nodes = FaultyCluster.start(3, dir, SMALL_SEGMENTS, released)) {
@@ -206,6 +234,26 @@ class RollingUpgradeTest {
             upgradeAndAddReplicas();
             cluster.passed();
         }
+    }
+
+    private void addTransactionsAndCompaction(
+            TransactionsAfterUpgrade transactions, Path released) {
+        run(released, "topic", "create", "prices", "--compact", "--min-dirty-ratio", "0");
+        transactions.commitAndBeginNext();
+        awaitClients.add(
+                () ->
+                        awaitValues(
+                                released,
+                                TransactionsAfterUpgrade.TOPIC,
+                                transactions.commitAndBeginNext()));
+        var price = new AtomicInteger();
+        awaitClients.add(() -> replacePrice(released, "price " + price.incrementAndGet()));
+    }
+
+    private BatchesAfterUpgrade newBatches() {
+        awaitOk("REGISTER " + BatchesAfterUpgrade.TOPIC);
+        return new BatchesAfterUpgrade(
+                new KafkaClients(cluster.kafkaBootstrapServers(), cluster.token()));
     }
 
     private static Path jarOf(Release release) throws IOException {
@@ -238,7 +286,7 @@ class RollingUpgradeTest {
                                     load::newClient);
                     var once =
                             new IdempotentClient(
-                                    cluster, recorder, load::newValue, PAUSE_NANOS, ONCE_MILLIS);
+                                    cluster, recorder, load::newValue, pauseNanos, ONCE_MILLIS);
                     var releasedClient =
                             new ReleasedWriter(
                                     released,
@@ -248,9 +296,10 @@ class RollingUpgradeTest {
                                     load.newClient(),
                                     TOPICS.get(1),
                                     () -> "r" + unkeyed.incrementAndGet(),
+                                    pauseNanos * 2 / 3,
                                     ONCE_MILLIS)) {
                 workers.start(1);
-                load.start(1, 1, 1, PAUSE_NANOS);
+                load.start(1, 1, 1, pauseNanos);
                 once.start(TOPICS, load::newClient);
                 if (hasGroups) {
                     awaitClients.add(() -> awaitProgress(workers));
@@ -306,7 +355,7 @@ class RollingUpgradeTest {
     private void raiseTheLevelFrom(int released) throws IOException {
         assertThat(featureLevel(1)).isEqualTo(released);
         run(WalrusJar.path(), "cluster", "upgrade", "--yes");
-        await().atMost(WAIT).until(() -> featureLevel(3) == FeatureLevel.NEWEST);
+        await().until(() -> featureLevel(3) == FeatureLevel.NEWEST);
     }
 
     private WalrusJar.Result createUser() {
@@ -314,8 +363,7 @@ class RollingUpgradeTest {
     }
 
     private void checkUsersAreRefused() {
-        await().atMost(WAIT)
-                .untilAsserted(
+        await().untilAsserted(
                         () -> assertThat(createUser().err()).contains("walrus cluster upgrade"));
     }
 
@@ -334,8 +382,7 @@ class RollingUpgradeTest {
     }
 
     private void awaitRights(int node, String login) {
-        await().atMost(WAIT)
-                .ignoreExceptionsInstanceOf(IOException.class)
+        await().ignoreExceptionsInstanceOf(IOException.class)
                 .untilAsserted(() -> checkRights(node, login));
     }
 
@@ -381,8 +428,7 @@ class RollingUpgradeTest {
 
     /** Both commands must end, although the last offsets of the topic hold no entry for them. */
     private void awaitValues(Path jar, String topic, List<String> expected) {
-        await().atMost(WAIT)
-                .untilAsserted(
+        await().untilAsserted(
                         () -> {
                             assertValues(tail(jar, topic), expected);
                             assertValues(cli(jar, "topic", "export", topic, "-"), expected);
@@ -400,8 +446,7 @@ class RollingUpgradeTest {
     private void upgradeAndUseRecords(Path released) throws IOException {
         String topic = TOPICS.get(0);
         List<String> values =
-                await().atMost(WAIT)
-                        .until(() -> tail(released, topic), tail -> tail.exitCode() == 0)
+                await().until(() -> tail(released, topic), tail -> tail.exitCode() == 0)
                         .out()
                         .lines()
                         .map(line -> new JsonObject(line).getString("text"))
@@ -433,17 +478,15 @@ class RollingUpgradeTest {
         assertThat(state(1, topic).getInteger("replicas_wanted")).isEqualTo(1);
         upgrade(3);
         awaitOk("FACTOR 3");
-        await().atMost(WAIT)
-                .until(() -> state(1, topic).getJsonObject("missing_replicas").isEmpty());
+        await().until(() -> state(1, topic).getJsonObject("missing_replicas").isEmpty());
         cluster.kill(writer);
 
-        await().atMost(WAIT).until(() -> cluster.ask(writer % 3 + 1, fetch).equals(first));
+        await().until(() -> cluster.ask(writer % 3 + 1, fetch).equals(first));
     }
 
     /** Returns the first sealed segment with entries. A change of leader can seal an empty one. */
     private String awaitSealedEntries(String topic) {
-        return await().atMost(WAIT)
-                .until(() -> firstWithEntries(state(1, topic)), Optional::isPresent)
+        return await().until(() -> firstWithEntries(state(1, topic)), Optional::isPresent)
                 .orElseThrow();
     }
 
@@ -455,8 +498,7 @@ class RollingUpgradeTest {
     }
 
     private void awaitOk(String request) {
-        await().atMost(WAIT)
-                .untilAsserted(() -> assertThat(cluster.ask(1, request)).isEqualTo("OK"));
+        await().untilAsserted(() -> assertThat(cluster.ask(1, request)).isEqualTo("OK"));
     }
 
     private void upgrade(int node) {
@@ -529,7 +571,7 @@ class RollingUpgradeTest {
         cluster.launch(node);
         cluster.awaitReady(node);
         awaitAllSealed();
-        await().atMost(WAIT).until(() -> isHealthy(jar));
+        await().until(() -> isHealthy(jar));
         machine.begin();
         recorder.mustWork(what);
         awaitLedBy(leaders);
@@ -549,12 +591,7 @@ class RollingUpgradeTest {
     private void awaitAllSealed() {
         for (int node : cluster.ids()) {
             for (String topic : TOPICS) {
-                await().atMost(WAIT)
-                        .until(
-                                () ->
-                                        state(node, topic)
-                                                .getJsonObject("sealing_segments")
-                                                .isEmpty());
+                await().until(() -> state(node, topic).getJsonObject("sealing_segments").isEmpty());
             }
         }
     }
@@ -570,8 +607,7 @@ class RollingUpgradeTest {
             first.put(topic, state(1, topic).getInteger("current_segment"));
         }
         for (String topic : TOPICS) {
-            await().atMost(WAIT)
-                    .until(() -> leadersSince(topic, first.get(topic)).containsAll(leaders));
+            await().until(() -> leadersSince(topic, first.get(topic)).containsAll(leaders));
         }
     }
 
@@ -590,7 +626,7 @@ class RollingUpgradeTest {
 
     private static void awaitProgress(RecordedWorkers workers) {
         int before = workers.done();
-        await().atMost(WAIT).until(() -> workers.done() > before);
+        await().until(() -> workers.done() > before);
     }
 
     /** The command line of one version uses what the release has, at nodes of the other version. */
@@ -599,7 +635,7 @@ class RollingUpgradeTest {
         if (release != Release.B1F7DEC) {
             workOnTheCommandLine(jar, group);
         }
-        if (release.compareTo(Release.V0_2_0) >= 0) {
+        if (release.isAtLeast(Release.V0_2_0)) {
             run(jar, "backup", dir.resolve("backup").toString());
         }
     }
@@ -623,8 +659,7 @@ class RollingUpgradeTest {
         String topic = TOPICS.get(1);
         run(jar, "group", "create", topic, group);
         run(jar, "group", "take", topic, group);
-        await().atMost(WAIT)
-                .until(
+        await().until(
                         () -> cluster.ask(1, "GROUP " + topic + " " + group),
                         reply ->
                                 reply.startsWith("{")
@@ -634,7 +669,7 @@ class RollingUpgradeTest {
     /** All entries, by the command line of one version, from nodes of the other one. */
     private void scan(Path jar, int client) {
         for (String topic : TOPICS) {
-            await().atMost(WAIT).until(() -> scanned(jar, client, topic));
+            await().until(() -> scanned(jar, client, topic));
         }
     }
 
@@ -659,6 +694,10 @@ class RollingUpgradeTest {
         return new PlacedValue(
                 new Place(entry.getLong("segment"), entry.getLong("offset")),
                 entry.getString("text"));
+    }
+
+    private static ConditionFactory await() {
+        return Awaitility.await().atMost(WAIT).pollDelay(Duration.ZERO);
     }
 
     private static void tell(String line) {

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * that has a SCRAM user. The cluster has two nodes, so every write needs both.
  */
 @Tag("slow")
+@Tag("upgrades")
 final class SecuredUpgradeTest {
 
     private static final String PASSWORD = "password";

@@ -36,8 +36,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  * What a released node has written is compressed after the upgrade, and compacted only on request.
  * The released jars write the data, because the recorded directories are too small to compress.
  */
-@Tag("exhaustive")
 @Tag("slow")
+@Tag("upgrades")
 final class StorageAfterUpgradeTest {
 
     private static final int SEGMENT_ENTRIES = 40;
