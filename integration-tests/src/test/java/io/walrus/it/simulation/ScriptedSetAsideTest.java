@@ -167,6 +167,39 @@ final class ScriptedSetAsideTest {
                 });
     }
 
+    /** While a member runs an older release, the metadata cannot record the loss. */
+    @Test
+    void segmentThatWasCountedAsEmptyIsNotMerged() {
+        runBeforeUpgrade(
+                () -> {
+                    script.cluster.consensus.limitFeatureLevel(FeatureLevel.OPERATIONS);
+                    beginSecondSegment(1);
+                    put("a");
+                    put("b");
+                    faults.removeByForce(leader);
+                    await(() -> script.segment(2).isSealedEmpty());
+                    assertThat(script.segment(2).loss()).isEqualTo(Loss.NONE);
+                    script.cluster.consensus.limitFeatureLevel(FeatureLevel.NEWEST);
+                    put("later");
+                    roll();
+                    script.compact();
+                    await(() -> script.topic().isSuperseded(1, 0));
+
+                    rejoin();
+
+                    assertThat(setAside()).containsExactly("a", "b");
+
+                    long passes = script.topic().compaction().orElseThrow().generation();
+                    put("latest");
+                    roll();
+                    time.runFor(SETTLE_MILLIS);
+
+                    assertThat(script.topic().compaction().orElseThrow().generation())
+                            .isGreaterThan(passes);
+                    assertThat(setAside()).as("after another pass").containsExactly("a", "b");
+                });
+    }
+
     @Test
     void earlierGenerationOfALostSegmentIsSetAside() {
         run(
@@ -244,13 +277,20 @@ final class ScriptedSetAsideTest {
     }
 
     private void run(Runnable steps) {
+        runBeforeUpgrade(
+                () -> {
+                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
+                    steps.run();
+                });
+    }
+
+    private void runBeforeUpgrade(Runnable steps) {
         Script.run(
                 time,
                 NODES,
                 started -> {
                     script = started;
                     faults = new LossFaults(script.clients);
-                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     steps.run();
                 });
     }

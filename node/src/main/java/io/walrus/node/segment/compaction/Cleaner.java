@@ -442,7 +442,7 @@ public final class Cleaner {
                 segment ->
                         !segment.isGivenUp()
                                 && segment.remote().isEmpty()
-                                && !OldSegments.mayHaveUncountedEntries(view, segment)
+                                && !OldSegments.mayHaveUncountedEntries(segment)
                                 && (compacts || ready.containsAll(segment.holders(view))),
                 options.mergedBytesMax(),
                 compacts ? Optional.empty() : Optional.of(options.old()),

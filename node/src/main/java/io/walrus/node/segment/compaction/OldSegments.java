@@ -1,6 +1,5 @@
 package io.walrus.node.segment.compaction;
 
-import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
@@ -136,9 +135,12 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
         return savesEnough(runs) ? runs : List.of();
     }
 
-    /** A segment that was counted as empty without its leader must keep its number for it. */
-    public static boolean mayHaveUncountedEntries(ClusterMetadata view, SegmentMetadata segment) {
-        return segment.isSealedEmpty() && segment.size().isEmpty() && segment.isLeaderLost(view);
+    /**
+     * A segment that was counted as empty without its replicas must keep its number, even after
+     * they have returned. They would otherwise delete the entries that they have set aside.
+     */
+    public static boolean mayHaveUncountedEntries(SegmentMetadata segment) {
+        return segment.isSealedEmpty() && segment.size().isEmpty();
     }
 
     /**

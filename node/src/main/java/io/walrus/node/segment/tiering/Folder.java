@@ -177,17 +177,16 @@ final class Folder {
                 view.retentionOf(topic),
                 futureDates.corrected(topic, sizes),
                 segment ->
-                        isFoldable(view, topic, segment)
+                        isFoldable(topic, segment)
                                 && !awaitsReaders(segment, progress)
                                 && (segment.generation() > 0 || segment.number() < firstLacking),
                 clock.earliestMillis());
     }
 
-    private static boolean isFoldable(
-            ClusterMetadata view, TopicMetadata topic, SegmentMetadata segment) {
+    private static boolean isFoldable(TopicMetadata topic, SegmentMetadata segment) {
         return Fold.accepts(topic, segment)
                 && (segment.isSealedEmpty()
-                        ? !OldSegments.mayHaveUncountedEntries(view, segment)
+                        ? !OldSegments.mayHaveUncountedEntries(segment)
                         : Fold.copyOf(topic, segment).aborted().size() <= Manifest.ABORTED_MAX);
     }
 
