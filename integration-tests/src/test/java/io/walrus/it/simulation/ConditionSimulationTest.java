@@ -4,7 +4,9 @@ import static io.walrus.it.simulation.Script.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.node.storage.producer.QueuedAppend;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
@@ -16,6 +18,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -23,29 +26,33 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Writers race with conditional appends during random faults, and resend as the protocol
- * prescribes. The final log must consist of exactly the winners, each at its expected offset.
+ * Conditional and ordinary writers race during random faults, and resend as the protocol
+ * prescribes. The final log must consist of exactly the acknowledged batches, with each conditional
+ * one at its expected offset.
  */
 final class ConditionSimulationTest {
 
-    private record Batch(long producer, long expected, List<String> values) {
+    /** A storage worker writes a record with this key, and the next appends queue up meanwhile. */
+    private static final String LARGE_KEY = "k".repeat(QueuedAppend.AT_ONCE_BYTES_MAX);
+
+    /** An ordinary batch expects no offset. */
+    private record Batch(long producer, OptionalLong expected, String key, List<String> values) {
         Command to(int segment) {
-            return new RecordCommand.AppendIf(
-                    TOPIC,
-                    segment,
-                    producer,
-                    0,
-                    expected,
+            List<Buffer> records =
                     values.stream()
-                            .map(value -> RecordFormat.encode(TopicRecord.of("key", value)))
-                            .toList());
+                            .map(value -> RecordFormat.encode(TopicRecord.of(key, value)))
+                            .toList();
+            return expected.isPresent()
+                    ? new RecordCommand.AppendIf(
+                            TOPIC, segment, producer, 0, expected.getAsLong(), records)
+                    : new RecordCommand.Append(TOPIC, segment, producer, 0, records);
         }
     }
 
     private final List<Batch> winners = new ArrayList<>();
     private final Set<Long> refusedAt = new HashSet<>();
 
-    /** The highest end that any writer has been told. */
+    /** The end that the partition has at least, according to the replies so far. */
     private long knownEnd;
 
     private long batches;
@@ -95,37 +102,56 @@ final class ConditionSimulationTest {
     }
 
     private void check(Clients clients) {
-        winners.sort(Comparator.comparingLong(Batch::expected));
-        var values = new ArrayList<String>();
-        var ends = new HashSet<>(Set.of(0L));
+        List<String> log =
+                new TopicClients(clients, TOPIC)
+                        .readAll(clients.cluster.anyMachine()).stream()
+                                .map(entry -> entry.value())
+                                .toList();
+        winners.sort(Comparator.comparingInt(winner -> log.indexOf(winner.values().get(0))));
+        assertThat(log).isEqualTo(winners.stream().flatMap(one -> one.values().stream()).toList());
+
+        long end = 0;
+        var ends = new HashSet<>(Set.of(end));
         for (Batch winner : winners) {
-            assertThat(winner.expected()).as("the offset of %s", winner).isEqualTo(values.size());
-            values.addAll(winner.values());
-            ends.add((long) values.size());
+            assertThat(end)
+                    .as("the offset of %s", winner.values())
+                    .isEqualTo(winner.expected().orElse(end));
+            end += winner.values().size();
+            ends.add(end);
         }
-        assertThat(new TopicClients(clients, TOPIC).readAll(clients.cluster.anyMachine()))
-                .map(entry -> entry.value())
-                .isNotEmpty()
-                .isEqualTo(values);
+        assertThat(winners).map(one -> one.expected().isPresent()).contains(true, false);
         assertThat(refusedAt).isNotEmpty().isSubsetOf(ends);
     }
 
     /**
      * Two writers expect the known end, and a third expects one that the partition may soon have.
+     * An ordinary writer joins some of the races.
      */
     private Future<?> race(Clients clients) {
+        Timeline time = clients.time;
         return Future.all(
-                write(clients, 0), write(clients, 0), write(clients, clients.time.between(1, 3)));
+                time.chance(0.3) ? writeOrdinary(clients) : Future.succeededFuture(),
+                writeIfAt(clients, knownEnd),
+                writeIfAt(clients, knownEnd),
+                writeIfAt(clients, knownEnd + time.between(1, 3)));
     }
 
-    private Future<?> write(Clients clients, int ahead) {
+    private Future<?> writeOrdinary(Clients clients) {
+        return write(clients, OptionalLong.empty(), clients.time.chance(0.5) ? LARGE_KEY : "key");
+    }
+
+    private Future<?> writeIfAt(Clients clients, long expected) {
+        return write(clients, OptionalLong.of(expected), "key");
+    }
+
+    private Future<?> write(Clients clients, OptionalLong expected, String key) {
         long before = knownEnd;
         long producer = ++batches;
         List<String> values =
                 IntStream.range(0, clients.time.between(1, 3))
                         .mapToObj(i -> producer + "." + i)
                         .toList();
-        var batch = new Batch(producer, before + ahead, values);
+        var batch = new Batch(producer, expected, key, values);
         return decide(clients, batch, openSegment(clients))
                 .andThen(reply -> note(batch, before, reply.result()));
     }
@@ -133,12 +159,15 @@ final class ConditionSimulationTest {
     private void note(Batch batch, long endBefore, Reply reply) {
         if (reply instanceof Reply.Err err) {
             long end = RecordCommand.AppendIf.endIn(err).orElseThrow();
-            assertThat(end).isNotEqualTo(batch.expected()).isGreaterThanOrEqualTo(endBefore);
+            assertThat(end)
+                    .isNotEqualTo(batch.expected().orElseThrow())
+                    .isGreaterThanOrEqualTo(endBefore);
             refusedAt.add(end);
             knownEnd = Math.max(knownEnd, end);
         } else {
             winners.add(batch);
-            knownEnd = Math.max(knownEnd, batch.expected() + batch.values().size());
+            knownEnd =
+                    Math.max(knownEnd, batch.expected().orElse(endBefore) + batch.values().size());
         }
     }
 

@@ -48,6 +48,7 @@ final class LateLeaseTest {
     private final ExecutorService workers = Executors.newFixedThreadPool(2);
     private final AtomicInteger leaseChecks = new AtomicInteger();
     private volatile Lease lease = Lease.HELD;
+    private volatile Runnable duringComparison = () -> {};
     private DurableQuorum quorum;
     private SegmentStore store;
 
@@ -68,6 +69,7 @@ final class LateLeaseTest {
 
                     @Override
                     public OptionalLong baseOffsetOf(SegmentId segment) {
+                        duringComparison.run();
                         return OptionalLong.of(0);
                     }
                 };
@@ -136,6 +138,15 @@ final class LateLeaseTest {
 
         assertThat(append(entry().onlyAt(0)).join()).isInstanceOf(AppendOutcome.NotHere.class);
         await().until(() -> store.writers().isStopped(SEGMENT));
+    }
+
+    @Test
+    void refusalNamesNoEndOnceTheLeaseIsLost() {
+        assertThat(append(entry().onlyAt(1)).join()).isEqualTo(new AppendOutcome.WrongOffset(1, 0));
+
+        duringComparison = () -> lease = Lease.LOST;
+
+        assertThat(append(entry().onlyAt(1)).join()).isInstanceOf(AppendOutcome.NotHere.class);
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.SegmentId;
 import io.walrus.node.operation.read.EntryCollector;
 import io.walrus.node.operation.read.EntryForm;
 import io.walrus.node.storage.SegmentStore;
@@ -65,7 +66,7 @@ class NumberedAppendTest {
                                 1,
                                 Backend.AUTO,
                                 PackOptions.DEFAULTS),
-                        (segment, epoch) -> holdsLease,
+                        new Gate(),
                         full -> {},
                         new StorageObserver() {
                             @Override
@@ -141,6 +142,23 @@ class NumberedAppendTest {
     }
 
     @Test
+    void conditionalAppendThatWaitsBehindAnOrdinaryOneIsStillCompared() {
+        openSegment();
+        held = new ArrayDeque<>();
+        // The first write needs a worker, so the other two wait in the queue together.
+        List<CompletableFuture<AppendOutcome>> outcomes =
+                List.of(
+                        offer(ProducerSequence.NONE, "a"),
+                        offer(ProducerSequence.NONE, "b"),
+                        offer(request(SEVENTH, "stale").onlyAt(1)));
+
+        runHeld();
+
+        assertThat(outcomes.get(2).join()).isEqualTo(new AppendOutcome.WrongOffset(1, 2));
+        assertThat(read(0)).containsExactly("a", "b");
+    }
+
+    @Test
     void aSealedSegmentKnowsItsEntriesForEver() {
         openSegment();
         append(ProducerSequence.NONE, "x");
@@ -200,15 +218,23 @@ class NumberedAppendTest {
     }
 
     private CompletableFuture<AppendOutcome> offer(ProducerSequence mark, String... payloads) {
-        var outcome = new CompletableFuture<AppendOutcome>();
+        return offer(request(mark, payloads));
+    }
+
+    private static AppendRequest request(ProducerSequence mark, String... payloads) {
         List<ByteBuffer> bytes =
                 Arrays.stream(payloads)
                         .map(payload -> ByteBuffer.wrap(payload.getBytes(UTF_8)))
                         .toList();
+        return new AppendRequest(bytes, false, false, 0, mark);
+    }
+
+    private CompletableFuture<AppendOutcome> offer(AppendRequest request) {
+        var outcome = new CompletableFuture<AppendOutcome>();
         store.writers()
                 .append(
                         SEGMENT,
-                        new AppendRequest(bytes, false, false, 0, mark),
+                        request,
                         ProducerHistory.NONE,
                         new AppendPipeline(),
                         outcome::complete)
@@ -226,5 +252,17 @@ class NumberedAppendTest {
         return sink.finish(CursorPosition.START, result).entries().stream()
                 .map(entry -> entry.toString(UTF_8))
                 .toList();
+    }
+
+    private final class Gate implements WriteGate {
+        @Override
+        public boolean mayWrite(SegmentId segment, long epoch) {
+            return holdsLease;
+        }
+
+        @Override
+        public OptionalLong baseOffsetOf(SegmentId segment) {
+            return OptionalLong.of(0);
+        }
     }
 }
