@@ -53,6 +53,15 @@ final class TieringCommandsTest {
     }
 
     @Test
+    void uploadOfADeletedTopicIsNotPublishedForItsSuccessor() {
+        state.apply(state.begin(OTHER, "o/2"), new DeleteTopic("a", id), TieredState.create());
+        state.apply(state.roll("a@1", 2));
+
+        assertRefused(TieredState.publish(OTHER, "o/2"));
+        upload(OTHER, "o/3");
+    }
+
+    @Test
     void segmentHasOneUploadUnderTheClustersOwner() {
         assertRefused(
                 state.begin(FIRST, "o/2"),

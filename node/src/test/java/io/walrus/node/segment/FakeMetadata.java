@@ -36,6 +36,7 @@ public final class FakeMetadata implements MetadataService {
     private ClusterMetadata state = ClusterMetadata.EMPTY;
     private volatile ClusterMetadata view = state;
     private Way way = Way.GOOD;
+    private boolean canCatchUp = true;
 
     public FakeMetadata() {}
 
@@ -46,6 +47,11 @@ public final class FakeMetadata implements MetadataService {
 
     public void way(Way next) {
         way = next;
+    }
+
+    /** Sets whether {@link #catchUp} reaches a quorum. */
+    public void canCatchUp(boolean can) {
+        canCatchUp = can;
     }
 
     /** What was proposed, in order. */
@@ -118,8 +124,10 @@ public final class FakeMetadata implements MetadataService {
 
     @Override
     public CompletionStage<Boolean> catchUp() {
-        catchUpNow();
-        return CompletableFuture.completedFuture(true);
+        if (canCatchUp) {
+            catchUpNow();
+        }
+        return CompletableFuture.completedFuture(canCatchUp);
     }
 
     @Override

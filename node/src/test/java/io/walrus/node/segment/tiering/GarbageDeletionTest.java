@@ -62,6 +62,23 @@ final class GarbageDeletionTest {
         assertThat(nodes.tiering().garbage()).isEmpty();
     }
 
+    /** The cluster may have been recovered from a node whose older metadata needs the object. */
+    @Test
+    void nothingIsDeletedWithoutAQuorum() throws IOException {
+        nodes.seal(TOPIC);
+        nodes.runFor(5_000);
+        String key = nodes.copy(1).key();
+        deleteTopic();
+
+        nodes.metadata.canCatchUp(false);
+        nodes.runFor(2 * GarbageDeletion.EXPIRED_MILLIS);
+        assertThat(nodes.keys()).containsExactly(key);
+
+        nodes.metadata.canCatchUp(true);
+        nodes.runFor(GarbageDeletion.EXPIRED_MILLIS);
+        assertThat(nodes.keys()).isEmpty();
+    }
+
     @Test
     void anotherNodeFinishesTheDeletionOfAManifest() throws IOException {
         String second = keyOf("own", 2);
@@ -111,6 +128,27 @@ final class GarbageDeletionTest {
 
         assertThat(nodes.keys()).isEqualTo(others);
         assertThat(nodes.tiering().garbage()).isEmpty();
+    }
+
+    /** A restored topic has its former id, so its new keys look like the expired pieces. */
+    @Test
+    void lostManifestSparesARunningUpload() throws IOException {
+        String running = keyOf("own", 1);
+        expireManifestOf(keyOf("own", 2));
+        nodes.objects.delete(nodes.tiering().garbage().firstKey());
+        nodes.register(3, 1);
+        nodes.live.add(3);
+        nodes.create(TOPIC);
+        StoredSegment segment = nodes.seal(TOPIC);
+        nodes.apply(
+                new TieringCommand.BeginUpload(
+                        running, new Tiering.Upload(3, 1, segment.id(), segment.topic().id(), 0)));
+        nodes.objects.create(running, new byte[1]);
+
+        nodes.runFor(100_000);
+
+        assertThat(nodes.tiering().uploads()).containsOnlyKeys(running);
+        assertThat(nodes.keys()).containsExactly(running);
     }
 
     private String keyOf(String owner, int number) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.ProducerCheckpoint;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.producer.ProducerHistoryFormat;
@@ -97,6 +99,21 @@ final class LocalRetentionTest {
                 .allMatch(row -> row.isOffloaded() == (row.number() == 2));
     }
 
+    @Test
+    void retentionThatIsRaisedDuringTheCheckKeepsTheReplicas() {
+        nodes.seal(TOPIC);
+        nodes.runFor(2_000);
+        nodes.requests.clear();
+        nodes.fault =
+                (node, request) -> nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_MILLIS, "-1");
+
+        nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_MILLIS, "0");
+        nodes.runFor(30_000);
+
+        assertThat(nodes.requests).containsOnly("read");
+        assertThat(nodes.row(1).isOffloaded()).isFalse();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void missingOrDamagedObjectIsUploadedAgainFirst(boolean isDamaged) throws IOException {
@@ -117,5 +134,25 @@ final class LocalRetentionTest {
         assertThat(nodes.row(1).isOffloaded()).isTrue();
         assertThat(nodes.objects.read(nodes.copy(1).key())).isEqualTo(intact);
         assertThat(nodes.keys()).hasSize(1);
+    }
+
+    @Test
+    void offloadedObjectStaysMissingUntilItsBlocksAreIntact() throws IOException {
+        nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_MILLIS, "0");
+        SegmentId segment = nodes.seal(TOPIC).id();
+        nodes.runFor(5_000);
+        String key = nodes.copy(1).key();
+        byte[] intact = nodes.objects.read(key);
+        byte[] changed = intact.clone();
+        changed[(changed.length - nodes.copy(1).tailBytes()) / 2]++;
+
+        nodes.objects.replace(key, changed);
+        nodes.apply(new TieringCommand.MarkCopy(segment, key, true));
+        nodes.runFor(5_000);
+        assertThat(nodes.copy(1).isMissing()).isTrue();
+
+        nodes.objects.replace(key, intact);
+        nodes.runFor(30_000);
+        assertThat(nodes.copy(1).isMissing()).isFalse();
     }
 }

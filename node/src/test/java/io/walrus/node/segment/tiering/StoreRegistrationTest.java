@@ -5,12 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.internal.store.DirectoryStore;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.StoreException;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.UseFeatureLevel;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.PartitionCommand;
+import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.node.observe.health.LocalFaults;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.remote.RemoteStore;
@@ -23,8 +28,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -129,6 +136,19 @@ final class StoreRegistrationTest {
     }
 
     @Test
+    void markerOfAStoreInUseIsNotCreatedAgain() throws IOException {
+        upgrade();
+        start(1, "a", dir);
+        beginUpload();
+        Path mountPoint = Files.createDirectories(dir.resolve("unmounted/a"));
+
+        RemoteStore restarted = start(1, "a", dir.resolve("unmounted"));
+
+        assertThat(mountPoint).isEmptyDirectory();
+        assertThat(restarted.problem().orElseThrow()).contains("marker");
+    }
+
+    @Test
     void refusedWritesAreReportedUntilOneSucceedsAlthoughReadsWork() {
         upgrade();
         RemoteStore remote = start(1, "a", dir);
@@ -174,6 +194,27 @@ final class StoreRegistrationTest {
     private void upgrade() {
         metadata.apply(new UseFeatureLevel(FeatureLevel.SAFEGUARDS));
         time.advance(60_000);
+    }
+
+    private void beginUpload() {
+        var placement = MetadataCommand.Placement.single(1);
+        metadata.apply(
+                new PartitionCommand.CreatePartitionedTopic(
+                        "t",
+                        List.of(placement),
+                        0,
+                        Optional.empty(),
+                        new TreeMap<>(Map.of(TopicSettings.REMOTE_STORAGE, "true"))));
+        TopicMetadata topic = metadata.view().topic("t").orElseThrow();
+        var segment = new SegmentId("t", 1);
+        metadata.apply(
+                new MetadataCommand.RollOver(
+                        segment, topic.epoch(), "s1", 1, CursorPosition.START, placement));
+        metadata.apply(
+                new TieringCommand.BeginUpload(
+                        tiering().owner() + "/1",
+                        new Tiering.Upload(1, 1, segment, topic.id(), 0)));
+        assertThat(tiering().uploads()).hasSize(1);
     }
 
     private Tiering tiering() {
