@@ -141,6 +141,31 @@ final class ScriptedOldSegmentsTest {
     }
 
     @Test
+    void nodeThatFailsDuringAMergeCostsNoReplica() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    fill(script);
+                    script.cluster.levels.upgrade(FeatureLevel.SAFEGUARDS);
+                    assertThat(time.runUntil(() -> script.topic().compaction().isPresent(), 90_000))
+                            .as("a pass begins")
+                            .isTrue();
+                    // The first holder runs the pass.
+                    Machine other =
+                            script.cluster.machine(script.topic().firstSegment().replicas().get(1));
+
+                    other.kill();
+                    time.runFor(10_000);
+
+                    assertThat(script.topic().compaction().orElseThrow().isRunning()).isFalse();
+                    assertThat(script.topic().segments())
+                            .filteredOn(one -> one.number() <= SEGMENTS)
+                            .allMatch(one -> one.replicas().size() == 3);
+                });
+    }
+
+    @Test
     void lostReplicaIsReplaced() {
         Script.run(
                 time,

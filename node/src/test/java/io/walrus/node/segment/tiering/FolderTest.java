@@ -78,6 +78,24 @@ final class FolderTest {
     }
 
     @Test
+    void damagedManifestIsNotPublished() throws IOException {
+        List<String> pieces = nodes.keys();
+        nodes.fault =
+                (node, request) -> {
+                    for (String key : nodes.keys()) {
+                        if (!pieces.contains(key)) {
+                            nodes.objects.replace(key, new byte[nodes.objects.read(key).length]);
+                        }
+                    }
+                };
+
+        nodes.runFor(5_000);
+
+        assertThat(nodes.keys()).hasSizeGreaterThan(SEGMENTS);
+        assertThat(folded()).isEmpty();
+    }
+
+    @Test
     void unfoldedSegmentsWaitForAReaderAndOnlyTheBadOneStaysAlone() throws IOException {
         int number = fold().number();
         mark(number);
@@ -126,6 +144,7 @@ final class FolderTest {
 
         seal(SEGMENTS);
 
+        assertThat(folded()).map(SegmentMetadata::number).contains(number);
         assertThat(nodes.copy(number).isManifestLost()).isTrue();
         assertThat(folded()).anyMatch(segment -> segment.number() > SEGMENTS);
     }
