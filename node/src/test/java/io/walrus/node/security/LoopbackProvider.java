@@ -42,6 +42,7 @@ final class LoopbackProvider implements AutoCloseable {
             throw new UncheckedIOException(failure);
         }
         server.createContext("/", this::answer);
+        server.createContext("/moved", this::redirect);
         server.start();
     }
 
@@ -56,6 +57,13 @@ final class LoopbackProvider implements AutoCloseable {
         try (exchange) {
             exchange.sendResponseHeaders(isDown ? 503 : 200, 0);
             exchange.getResponseBody().write(body.getBytes(UTF_8));
+        }
+    }
+
+    private void redirect(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            exchange.getResponseHeaders().set("Location", issuer() + "/keys");
+            exchange.sendResponseHeaders(302, -1);
         }
     }
 

@@ -10,6 +10,8 @@ import com.nimbusds.jose.JWSObject;
 import com.nimbusds.jose.Payload;
 import com.nimbusds.jose.PlainObject;
 import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.crypto.RSASSASigner;
+import com.nimbusds.jose.crypto.opts.AllowWeakRSAKey;
 import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import io.vertx.core.json.JsonObject;
@@ -37,6 +39,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -102,6 +105,21 @@ final class OidcProviderTest {
         assertThat(outcomeOf(logIn(token)).refusal()).contains(reason);
     }
 
+    /** The tenants of a provider may share its keys, and differ only in the end of the issuer. */
+    @Test
+    void issuerMustMatchExactly() {
+        String issuer = server.issuer();
+        for (String similar :
+                List.of(
+                        issuer + "/tenant",
+                        issuer + "/",
+                        issuer.substring(0, issuer.length() - 1))) {
+            String token = LoopbackProvider.sign(server.key, claims().put("iss", similar));
+
+            assertThat(outcomeOf(logIn(token)).refusal()).as(similar).contains("of the issuer");
+        }
+    }
+
     @Test
     void delayedLoginOutlastsItsTokenByAtMostFiveMinutes() {
         Login login = delayedLogin();
@@ -142,6 +160,26 @@ final class OidcProviderTest {
         assertThat(outcomeOf(logIn(forged)).refusal()).contains("signature is invalid");
         assertThat(outcomeOf(logIn(valid + "a".repeat(15_000))).refusal())
                 .contains("at most 15000");
+    }
+
+    @Test
+    void shortRsaKeyCannotSign() throws JOSEException {
+        RSAKey weak = new RSAKeyGenerator(1_024, true).keyID("weak").generate();
+        server.published = List.of(weak);
+        clock.advance(OidcKeys.REFRESH_MILLIS);
+        JWSHeader header = new JWSHeader.Builder(JWSAlgorithm.RS256).keyID("weak").build();
+        var token = new JWSObject(header, new Payload(claims().encode()));
+        token.sign(new RSASSASigner(weak.toPrivateKey(), Set.of(AllowWeakRSAKey.getInstance())));
+
+        assertThat(outcomeOf(logIn(token.serialize())).refusal()).contains("too short");
+    }
+
+    @Test
+    void redirectToTheKeysIsNotFollowed() {
+        IdentityProvider redirected = started(server.issuer(), server.issuer() + "/moved");
+
+        assertThat(redirected.verify(valid)).isInstanceOf(IdentityProvider.UnknownKey.class);
+        assertThat(redirected.problem()).get().asString().contains("got 302");
     }
 
     @Test

@@ -4,7 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.net.SSLOptions;
+import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.node.NodeOptions;
+import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.LoginMethod;
+import io.walrus.node.security.access.Origin;
+import io.walrus.node.security.access.Tokens;
 import io.walrus.node.security.tls.TlsFiles;
 import io.walrus.node.security.tls.TlsSettings;
 import java.io.IOException;
@@ -19,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import javax.net.ssl.X509KeyManager;
 import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.BeforeAll;
@@ -89,6 +95,29 @@ final class SecurityFilesTest {
 
         assertThat(trusts(settings.forClients(), "unrelated.crt")).isTrue();
         assertThat(trusts(settings.forClients(), "node.crt")).isFalse();
+    }
+
+    @Test
+    void certificateIsALoginOnlyWhereTheListenerOffersIt() throws Exception {
+        Optional<X509Certificate> certificate = Optional.of(chainIn("shop.crt")[0]);
+        for (LoginMethod method : LoginMethod.values()) {
+            var origin = new Origin("extra", Set.of(method), "127.0.0.1", certificate);
+
+            assertThat(AccessControl.of(Tokens::open).newGate(origin).login().identity().user())
+                    .as("the user on a listener for %s", method)
+                    .isEqualTo(method == LoginMethod.CERTIFICATE ? "CN=shop" : "ANONYMOUS");
+        }
+    }
+
+    @Test
+    void certificateLoginsRequireAClusterSecret() {
+        NodeOptions options =
+                options("shop.crt", "shop.key", "ca.crt")
+                        .with(draft -> draft.logins = List.of("certificate"));
+
+        assertThatThrownBy(() -> SecurityFiles.check(options))
+                .hasMessageContaining("requires a cluster secret");
+        assertThat(SecurityFiles.check(options.with(draft -> draft.clusterSecret = "s"))).isEmpty();
     }
 
     @ParameterizedTest
@@ -193,7 +222,11 @@ final class SecurityFilesTest {
                         side.getTrustOptions().getTrustManagerFactory(null).getTrustManagers()[0];
         X509Certificate[] chain = chainIn(presented);
         try {
-            trust.checkServerTrusted(chain, "UNKNOWN");
+            if (side instanceof ServerSSLOptions) {
+                trust.checkClientTrusted(chain, "UNKNOWN");
+            } else {
+                trust.checkServerTrusted(chain, "UNKNOWN");
+            }
             return true;
         } catch (CertificateException refused) {
             return false;

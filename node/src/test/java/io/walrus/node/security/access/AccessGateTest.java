@@ -156,6 +156,16 @@ final class AccessGateTest {
     }
 
     @Test
+    void changingThePasswordEndsItsLogins() {
+        use(acls("READ:TOPIC:t"));
+        assertThat(answer("GET t")).isEmpty();
+
+        policy = policy.with(password(ScramVerifier.of(ScramVerifier.Mechanism.SHA_256, "next")));
+
+        assertThat(answer("GET t")).startsWith("UNAUTHORIZED");
+    }
+
+    @Test
     void manualListsEveryVerbThatNeedsARight() throws IOException {
         String page = Files.readString(Path.of("docs/permissions.md"));
         assertThat(Verb.values())
