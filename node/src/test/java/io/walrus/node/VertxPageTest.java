@@ -10,7 +10,6 @@ import io.walrus.node.junit.WalrusExtension;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.io.StringWriter;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -18,14 +17,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import javax.tools.JavaCompiler;
-import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -33,8 +31,8 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
  * Compiles and runs the Java blocks of the pages for Java developers, and the README's program,
- * against a fresh node. A block must print exactly the lines that its {@code // prints} comments
- * announce. A complete program is compiled with its own imports only.
+ * against a node without topics. A block must print exactly the lines that its {@code // prints}
+ * comments announce. A complete program is compiled with its own imports only.
  */
 class VertxPageTest {
 
@@ -75,17 +73,44 @@ class VertxPageTest {
             }
             """;
 
-    private static final JavaCompiler JAVAC = ToolProvider.getSystemJavaCompiler();
+    @RegisterExtension static final WalrusExtension WALRUS = WalrusExtension.nodes(1);
 
-    /** Opens the jars once for all blocks. */
-    private static final StandardJavaFileManager FILES =
-            JAVAC.getStandardFileManager(null, null, UTF_8);
+    /** The position of a block in this list determines its package. */
+    private static final List<String> BLOCKS = new ArrayList<>();
 
+    @TempDir private static Path classes;
     @TempDir private Path dir;
 
-    @AfterAll
-    static void closeJars() throws IOException {
-        FILES.close();
+    @BeforeAll
+    static void compileAllBlocks() throws IOException {
+        BLOCKS.add(blocksOf("README.md").get(0));
+        for (String page : PAGES) {
+            BLOCKS.addAll(blocksOf("node/docs/" + page));
+        }
+        var arguments =
+                new ArrayList<>(
+                        List.of(
+                                "-proc:none",
+                                "-encoding",
+                                "UTF-8",
+                                "-classpath",
+                                System.getProperty("java.class.path")));
+        for (String block : BLOCKS) {
+            arguments.add(write(packageOf(block), classNameOf(block), programOf(block)));
+            arguments.add(write(packageOf(block), "System", SYSTEM));
+        }
+        var errors = new ByteArrayOutputStream();
+        int exitCode =
+                ToolProvider.getSystemJavaCompiler()
+                        .run(null, errors, errors, arguments.toArray(String[]::new));
+        assertThat(exitCode).as(errors.toString(UTF_8)).isZero();
+    }
+
+    /** Several blocks use the same names. */
+    @AfterEach
+    void deleteTopics(WalrusClient client) {
+        Awaitility.await().until(() -> WALRUS.node(1).connections() == 0);
+        await(client.topics()).forEach(topic -> await(client.delete(topic)));
     }
 
     static List<Named<String>> snippets() throws IOException {
@@ -108,8 +133,7 @@ class VertxPageTest {
                 PRINTS.matcher(snippet).results().map(line -> line.group(1)).toList();
         assertThat(expected).as("the // prints comments").isNotEmpty();
 
-        assertPrints(
-                CLASS.matcher(snippet).find() ? snippet : TEMPLATE.formatted(snippet), expected);
+        assertPrints(snippet, expected);
     }
 
     @Test
@@ -137,7 +161,6 @@ class VertxPageTest {
     }
 
     @Test
-    @ExtendWith(WalrusExtension.class)
     void junitExamplePasses(WalrusClient client) throws Exception {
         String example =
                 blocksOf("node/docs/vertx.md").stream()
@@ -145,8 +168,8 @@ class VertxPageTest {
                         .findFirst()
                         .orElseThrow();
 
-        try (URLClassLoader loader = compile(example)) {
-            Class<?> test = loader.loadClass(classNameOf(example));
+        try (URLClassLoader loader = newLoader()) {
+            Class<?> test = loader.loadClass(packageOf(example) + "." + classNameOf(example));
             ReflectionSupport.invokeMethod(
                     test.getDeclaredMethod("storesAnOrder", WalrusClient.class),
                     ReflectionSupport.newInstance(test),
@@ -162,36 +185,40 @@ class VertxPageTest {
                 .toList();
     }
 
-    private static String classNameOf(String program) {
-        return CLASS.matcher(program).results().findFirst().orElseThrow().group(1);
+    private static String packageOf(String block) {
+        return "block" + BLOCKS.indexOf(block);
+    }
+
+    private static String classNameOf(String block) {
+        return CLASS.matcher(block)
+                .results()
+                .findFirst()
+                .map(name -> name.group(1))
+                .orElse("Fragment");
     }
 
     /** Changes the ports, so that the program uses no port of another process. */
-    private void assertPrints(String program, List<String> expected) throws Exception {
+    private static String programOf(String block) {
+        String program = CLASS.matcher(block).find() ? block : TEMPLATE.formatted(block);
         if (!program.contains(ADDRESS)) {
             assertThat(program)
                     .as("a client must name " + ADDRESS)
                     .doesNotContain("WalrusClientOptions", "BridgeVerticle");
-            run(
-                    program.replace(
-                            "\"clientPort\", 8080", "\"clientPort\", 0).put(\"raftPort\", 0"),
-                    expected);
-            return;
         }
-        try (NodeFixture node = NodeFixture.start(dir.resolve("node"))) {
-            run(program.replace(ADDRESS, "127.0.0.1:" + node.node().clientPort()), expected);
-        }
+        return program.replace(ADDRESS, WALRUS.addresses())
+                .replace("\"clientPort\", 8080", "\"clientPort\", 0).put(\"raftPort\", 0")
+                .replace("Vertx.vertx()", "System.vertx");
     }
 
-    private void run(String program, List<String> expected) throws Exception {
+    private void assertPrints(String block, List<String> expected) throws Exception {
         var printed = new ByteArrayOutputStream();
         var out = new PrintStream(printed, true, UTF_8);
         Vertx vertx = Vertx.vertx().exceptionHandler(out::println);
-        try (URLClassLoader loader = compile(program.replace("Vertx.vertx()", "System.vertx"))) {
-            loader.loadClass("System")
+        try (URLClassLoader loader = newLoader()) {
+            loader.loadClass(packageOf(block) + ".System")
                     .getMethod("set", Vertx.class, PrintStream.class)
                     .invoke(null, vertx, out);
-            loader.loadClass(classNameOf(program))
+            loader.loadClass(packageOf(block) + "." + classNameOf(block))
                     .getMethod("main", String[].class)
                     .invoke(null, (Object) new String[] {dir.resolve("embedded").toString()});
             Awaitility.await()
@@ -204,15 +231,15 @@ class VertxPageTest {
         }
     }
 
-    private URLClassLoader compile(String program) throws IOException {
-        Path source = Files.writeString(dir.resolve(classNameOf(program) + ".java"), program);
-        Path system = Files.writeString(dir.resolve("System.java"), SYSTEM);
-        var errors = new StringWriter();
-        List<String> options =
-                List.of("-proc:none", "-classpath", System.getProperty("java.class.path"));
-        var sources = FILES.getJavaFileObjects(source, system);
-        boolean compiles = JAVAC.getTask(errors, FILES, null, options, null, sources).call();
-        assertThat(compiles).as(errors.toString()).isTrue();
-        return new URLClassLoader(new URL[] {dir.toUri().toURL()}, getClass().getClassLoader());
+    /** Writes a source file, and returns its path. */
+    private static String write(String packageName, String className, String source)
+            throws IOException {
+        Path file =
+                Files.createDirectories(classes.resolve(packageName)).resolve(className + ".java");
+        return Files.writeString(file, "package " + packageName + "; " + source).toString();
+    }
+
+    private URLClassLoader newLoader() throws IOException {
+        return new URLClassLoader(new URL[] {classes.toUri().toURL()}, getClass().getClassLoader());
     }
 }
