@@ -208,8 +208,14 @@ public final class BrowserPage implements AutoCloseable {
         return Stream.of(said, thrown, logged, refused).flatMap(each -> each).toList();
     }
 
-    /** Takes a photograph of the whole page, for a person to look at. */
+    /**
+     * Takes a photograph of the whole page, for a person to look at, but only with {@code
+     * -Pthorough}.
+     */
     public void photograph(Path file) throws IOException {
+        if (!Boolean.getBoolean("walrus.thorough")) {
+            return;
+        }
         String picture =
                 tools.ask(
                                 "Page.captureScreenshot",

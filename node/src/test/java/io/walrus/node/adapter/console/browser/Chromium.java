@@ -22,6 +22,17 @@ public final class Chromium {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
+    /** These prepare pages that no test opens, which takes two thirds of the time to start. */
+    private static final String UNUSED_FEATURES =
+            String.join(
+                    ",",
+                    "InitialWebUI",
+                    "PreloadTopChromeWebUI",
+                    "SpareRendererForSitePerProcess",
+                    "WebUIOmniboxAimPopup",
+                    "WebUIOmniboxFullPopup",
+                    "WebUIOmniboxPopup");
+
     private final Path program;
     private final Path dir;
 
@@ -115,6 +126,9 @@ public final class Chromium {
                                 "--disable-background-networking",
                                 "--disable-component-update",
                                 "--disable-sync",
+                                "--disable-extensions",
+                                "--disable-component-extensions-with-background-pages",
+                                "--disable-features=" + UNUSED_FEATURES,
                                 "--user-data-dir=" + profile));
         command.addAll(what);
         return new ProcessBuilder(command)
