@@ -55,7 +55,9 @@ public final class MemoryAudit implements AutoCloseable {
         for (MemoryAudit audit : OPEN) {
             Audited node = audit.nodes.get(memory);
             if (node != null && !node.isStopping) {
-                node.lostReservations = memory.root().countLost();
+                // Counting runs the garbage collector, and an empty reservation leaks nothing.
+                node.lostReservations =
+                        memory.usedBytes().isEmpty() ? 0 : memory.root().countLost();
                 node.isStopping = true;
             }
         }
