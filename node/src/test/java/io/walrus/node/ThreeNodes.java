@@ -18,8 +18,11 @@ import java.util.stream.Stream;
  */
 public final class ThreeNodes implements AutoCloseable {
 
-    /** Copying, deleting and rolling over begin with a check, which a test need not wait for. */
-    private static final long MONITOR_MILLIS = 100;
+    /**
+     * Copying, deleting and rolling over begin with a check, which a test should not wait long for.
+     * Each check also asks the other nodes for their metrics, so a shorter interval is expensive.
+     */
+    private static final long MONITOR_MILLIS = 250;
 
     private final Vertx vertx = Vertx.vertx();
     private final Path dir;

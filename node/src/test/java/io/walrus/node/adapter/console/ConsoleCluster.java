@@ -47,7 +47,8 @@ public final class ConsoleCluster implements AutoCloseable {
                             draft.httpPort = id == 1 ? 0 : -1;
                             draft.zone = id == 1 ? "east" : "west";
                             draft.kafkaPort = 0;
-                            draft.rebalanceRate = 0;
+                            // Each check visits all the topics that a class has created.
+                            draft.monitorMillis = 1_000;
                         });
     }
 

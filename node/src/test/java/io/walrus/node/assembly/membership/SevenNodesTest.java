@@ -108,7 +108,7 @@ final class SevenNodesTest {
                                 draft.join = id == 1 ? List.of() : List.of(founder);
                                 draft.zone = "zone-" + id % 3;
                                 draft.segmentEntriesMax = SEGMENT_ENTRIES;
-                                draft.monitorMillis = 300;
+                                draft.monitorMillis = 1_000;
                             });
             WalrusNode node = WalrusNode.create(vertx, options);
             nodes.add(node);
