@@ -158,7 +158,9 @@ final class CompactedExportTest {
 
     private static void compact(BackupCluster cluster, int survivors) {
         cluster.run("ROLL t");
-        await().atMost(Duration.ofSeconds(15))
+        // Each attempt builds a command line, which is expensive.
+        await().pollInterval(Duration.ofMillis(300))
+                .atMost(Duration.ofSeconds(15))
                 .untilAsserted(
                         () ->
                                 assertThat(cluster.cli("topic list").succeeded().out())

@@ -144,8 +144,9 @@ final class SecurityFilesTest {
         Files.writeString(pem.key("cut"), Files.readString(pem.key("node")).substring(0, 60));
         Files.writeString(pem.key("encrypted"), "-----BEGIN ENCRYPTED PRIVATE KEY-----");
         if (key.equals("rsa.key")) {
-            byte[] rsa =
-                    KeyPairGenerator.getInstance("RSA").generateKeyPair().getPrivate().getEncoded();
+            var generator = KeyPairGenerator.getInstance("RSA");
+            generator.initialize(1_024);
+            byte[] rsa = generator.generateKeyPair().getPrivate().getEncoded();
             Files.writeString(pem.key("rsa"), PemFiles.pem("PRIVATE KEY", rsa));
         }
 

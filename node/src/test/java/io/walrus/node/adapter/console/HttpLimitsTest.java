@@ -76,7 +76,8 @@ class HttpLimitsTest {
         var answer = new StringBuilder();
         try {
             send(socket, get(path));
-            for (int sign = 0; sign >= 0 && answer.indexOf(until) < 0; ) {
+            for (int sign = 0;
+                    sign >= 0 && answer.indexOf(until, answer.length() - until.length()) < 0; ) {
                 sign = socket.getInputStream().read();
                 answer.append(sign < 0 ? "" : (char) sign);
             }

@@ -8,6 +8,7 @@ import io.walrus.client.TakeOptions;
 import io.walrus.client.TakenEntry;
 import io.walrus.client.TopicGroup;
 import io.walrus.client.TopicGroupOptions;
+import io.walrus.client.WalrusClient;
 import io.walrus.node.CliResult;
 import io.walrus.protocol.FrameParser;
 import java.net.URI;
@@ -17,6 +18,7 @@ import java.util.List;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -38,6 +40,13 @@ final class KafkaLargeRecordsTest {
     private static final String DOCUMENT = "x".repeat(FrameParser.RECORD_BYTES_MAX - 30);
 
     @TempDir private Path dir;
+
+    /** The backup would otherwise copy the records of the other tests too. */
+    @AfterEach
+    void deleteTopics() {
+        WalrusClient client = CLUSTER.walrus();
+        await(client.topics()).forEach(topic -> await(client.delete(topic)));
+    }
 
     @Test
     void everyNodeServesItThroughBothProtocolsAndTheConsole() throws Exception {
