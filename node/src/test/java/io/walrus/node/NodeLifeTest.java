@@ -128,6 +128,7 @@ class NodeLifeTest {
 
     @Test
     void manyWritersRacingTheRolloverLoseNothingAndCountsAreExact() {
+        int entriesEach = Boolean.getBoolean("walrus.thorough") ? 100 : 25;
         try (NodeFixture node =
                 NodeFixture.start(
                         dir,
@@ -140,7 +141,7 @@ class NodeLifeTest {
             }
             var writers =
                     java.util.stream.IntStream.range(0, 8)
-                            .mapToObj(w -> new Thread(() -> putMany(node, w, 100)))
+                            .mapToObj(w -> new Thread(() -> putMany(node, w, entriesEach)))
                             .toList();
             writers.forEach(Thread::start);
             await().until(() -> writers.stream().noneMatch(Thread::isAlive));
@@ -153,7 +154,7 @@ class NodeLifeTest {
                     assertThat(Integer.parseInt(words[2])).isEqualTo(next[writer]++);
                 }
             }
-            assertThat(next).containsOnly(100);
+            assertThat(next).containsOnly(entriesEach);
         }
     }
 

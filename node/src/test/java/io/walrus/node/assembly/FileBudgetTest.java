@@ -16,7 +16,8 @@ class FileBudgetTest {
 
     @Test
     void logAtItsPeakAndAllConnectionsLeaveFilesForTheRest() {
-        for (int limit = 1_024; limit < 20_000; limit++) {
+        int step = Boolean.getBoolean("walrus.thorough") ? 1 : 13;
+        for (int limit = 1_024; limit < 20_000; limit += step) {
             for (int connectionsMax : new int[] {1, 300, 10_000, Integer.MAX_VALUE}) {
                 FileBudget budget = FileBudget.of(limit, connectionsMax);
                 int logPeak = budget.logFiles() + Math.max(256, budget.logFiles() / 2);

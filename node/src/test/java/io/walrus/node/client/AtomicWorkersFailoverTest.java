@@ -30,10 +30,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class AtomicWorkersFailoverTest {
 
+    private static final int JOBS = Boolean.getBoolean("walrus.thorough") ? 300 : 120;
+
     @Test
     void eachJobHasOneResult(@TempDir Path dir) {
         Vertx vertx = Vertx.vertx();
-        try (ThreeNodes nodes = ThreeNodes.start(dir, draft -> draft.segmentEntriesMax = 100)) {
+        try (ThreeNodes nodes =
+                ThreeNodes.start(dir, draft -> draft.segmentEntriesMax = JOBS / 3)) {
             WalrusClient client =
                     WalrusClient.create(
                             vertx,
@@ -46,7 +49,7 @@ class AtomicWorkersFailoverTest {
                                                                             + nodes.node(id)
                                                                                     .clientPort())
                                                     .toList()));
-            List<String> jobs = IntStream.range(0, 300).mapToObj(String::valueOf).toList();
+            List<String> jobs = IntStream.range(0, JOBS).mapToObj(String::valueOf).toList();
             await(client.setPartitions("jobs", 3));
             await(client.setPartitions("results", 3));
             await(
@@ -62,7 +65,7 @@ class AtomicWorkersFailoverTest {
                                     new GroupWorkerOptions().setHoldMillis(1_000).setDelayMillis(0),
                                     (job, tx) -> {
                                         int run = runs.incrementAndGet();
-                                        if (run == 100) {
+                                        if (run == JOBS / 3) {
                                             midway.complete();
                                         }
                                         return tx.append("results", job.record())

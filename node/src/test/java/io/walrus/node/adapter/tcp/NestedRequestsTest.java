@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class NestedRequestsTest {
 
     private static final int PARTITIONS = 12;
+    private static final int ROUNDS = Boolean.getBoolean("walrus.thorough") ? 30 : 10;
 
     @TempDir private static Path dir;
     private static ThreeNodes nodes;
@@ -49,7 +50,7 @@ final class NestedRequestsTest {
 
         onAllNodes(
                 client -> {
-                    for (int i = 0; i < 30 * PARTITIONS; i++) {
+                    for (int i = 0; i < ROUNDS * PARTITIONS; i++) {
                         int partition = i % PARTITIONS;
                         assertThat(client.ask("GROUP orders@" + partition + " g"))
                                 .contains("\"waiting\":" + partition % 3 + ",");

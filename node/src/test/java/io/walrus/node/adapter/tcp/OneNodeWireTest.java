@@ -201,15 +201,16 @@ class OneNodeWireTest {
         for (int topic = 0; topic < 3; topic++) {
             client.ask("REGISTER t" + topic);
         }
+        int entries = Boolean.getBoolean("walrus.thorough") ? 3_000 : 600;
         var all = new ByteArrayOutputStream();
-        for (int i = 0; i < 3_000; i++) {
+        for (int i = 0; i < entries; i++) {
             all.writeBytes(RawClient.frame("PUT t" + i % 3 + " " + i));
         }
         client.sendBytes(all.toByteArray());
-        for (int i = 0; i < 3_000; i++) {
+        for (int i = 0; i < entries; i++) {
             assertThat(client.receive()).isEqualTo("OK");
         }
-        for (int i = 0; i < 3_000; i++) {
+        for (int i = 0; i < entries; i++) {
             assertThat(client.ask("GET t" + i % 3)).isEqualTo("OK " + i);
         }
     }

@@ -37,7 +37,7 @@ class RacingWritersTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String LEASE_LOST = "ERR UNKNOWN the lease ran out ";
     private static final int WRITERS = 100;
-    private static final int ENTRIES_EACH = 6;
+    private static final int ENTRIES_EACH = Boolean.getBoolean("walrus.thorough") ? 6 : 3;
     private static final int SEGMENT_ENTRIES = 10;
 
     @TempDir private Path dir;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** When the shared cursor is stored, before entries are handed out or after. */
 class SharedCursorTest {
 
-    private static final int RACES = 50_000;
+    private static final int RACES = Boolean.getBoolean("walrus.thorough") ? 50_000 : 10_000;
 
     private final FakeSource source = new FakeSource();
     private final List<String> got = new ArrayList<>();

@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Hundreds of topics over three nodes, and a thousand with {@code -Pthorough}; each request is
- * pipelined over one connection.
+ * Many topics over three nodes, and a thousand with {@code -Pthorough}; each request is pipelined
+ * over one connection.
  */
 class ManyTopicsTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final int TOPICS = Boolean.getBoolean("walrus.thorough") ? 1_000 : 300;
+    private static final int TOPICS = Boolean.getBoolean("walrus.thorough") ? 1_000 : 150;
 
     @TempDir private Path dir;
 

@@ -19,7 +19,8 @@ class NewTopicTest {
                 RawClient one = three.connect(1);
                 RawClient two = three.connect(2);
                 RawClient other = three.connect(3)) {
-            for (int round = 0; round < 100; round++) {
+            int rounds = Boolean.getBoolean("walrus.thorough") ? 100 : 30;
+            for (int round = 0; round < rounds; round++) {
                 String topic = "fresh" + round;
                 RawClient registrar = round % 2 == 0 ? one : two;
                 assertThat(registrar.ask("REGISTER " + topic)).isEqualTo("OK");

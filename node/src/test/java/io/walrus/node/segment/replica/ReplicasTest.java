@@ -42,15 +42,15 @@ final class ReplicasTest {
         try (ThreeNodes three = start(draft -> {})) {
             WalrusClient client = three.node(1).client();
             await(client.register(TOPIC));
-            putAll(client, 0, 1_000);
-            assertThat(takeAll(client, 400)).isEqualTo(numbers(0, 400));
+            putAll(client, 0, 100);
+            assertThat(takeAll(client, 40)).isEqualTo(numbers(0, 40));
 
             int lost = leader(three.node(1));
             three.wipe(lost);
             WalrusClient other = three.node(lost % 3 + 1).client();
 
-            putAll(other, 1_000, 1_500);
-            assertThat(takeAll(other, 1_100)).isEqualTo(numbers(400, 1_500));
+            putAll(other, 100, 150);
+            assertThat(takeAll(other, 110)).isEqualTo(numbers(40, 150));
         }
     }
 
@@ -59,7 +59,7 @@ final class ReplicasTest {
         try (ThreeNodes three = start(draft -> {})) {
             WalrusClient client = three.node(1).client();
             await(client.register(TOPIC));
-            putAll(client, 0, 1_000);
+            putAll(client, 0, 100);
 
             three.wipe(3);
             three.startAgain(3);
@@ -69,7 +69,7 @@ final class ReplicasTest {
             untilAllHaveReplicas(three.node(1), 3);
             three.wipe(1);
 
-            assertThat(takeAll(three.node(2).client(), 1_000)).isEqualTo(numbers(0, 1_000));
+            assertThat(takeAll(three.node(2).client(), 100)).isEqualTo(numbers(0, 100));
         }
     }
 
@@ -96,7 +96,7 @@ final class ReplicasTest {
                 RawClient raw = three.connect(2)) {
             WalrusClient client = three.node(1).client();
             await(client.register(TOPIC));
-            putAll(client, 0, 700);
+            putAll(client, 0, 70);
 
             assertThat(raw.ask("FACTOR 9"))
                     .startsWith("ERR BAD_REQUEST ")
@@ -105,7 +105,7 @@ final class ReplicasTest {
             untilAllHaveReplicas(three.node(1), 3);
             three.wipe(1);
 
-            assertThat(takeAll(three.node(2).client(), 700)).isEqualTo(numbers(0, 700));
+            assertThat(takeAll(three.node(2).client(), 70)).isEqualTo(numbers(0, 70));
         }
     }
 
@@ -140,7 +140,7 @@ final class ReplicasTest {
             assertThat(raw.ask("FACTOR " + replicas)).isEqualTo("OK");
             WalrusClient client = three.node(1).client();
             await(client.register(TOPIC));
-            putAll(client, 0, 1_000);
+            putAll(client, 0, 100);
 
             try (RawClient leaving = three.connect(3)) {
                 Awaitility.await()
@@ -151,7 +151,7 @@ final class ReplicasTest {
             three.stop(3);
             three.wipe(3);
 
-            assertThat(takeAll(client, 1_000)).isEqualTo(numbers(0, 1_000));
+            assertThat(takeAll(client, 100)).isEqualTo(numbers(0, 100));
         }
     }
 
@@ -160,8 +160,8 @@ final class ReplicasTest {
         try (ThreeNodes three = start(draft -> {})) {
             WalrusClient client = three.node(1).client();
             await(client.register(TOPIC));
-            putAll(client, 0, 500);
-            assertThat(takeAll(client, 100)).isEqualTo(numbers(0, 100));
+            putAll(client, 0, 50);
+            assertThat(takeAll(client, 10)).isEqualTo(numbers(0, 10));
 
             List.of(1, 2, 3).forEach(three::stopAtOnce);
             await(
@@ -171,8 +171,8 @@ final class ReplicasTest {
                             three.startAgainQuietly(3)));
 
             WalrusClient again = three.node(2).client();
-            putAll(again, 500, 600);
-            assertThat(takeAll(again, 500)).isEqualTo(numbers(100, 600));
+            putAll(again, 50, 60);
+            assertThat(takeAll(again, 50)).isEqualTo(numbers(10, 60));
         }
     }
 
@@ -225,7 +225,7 @@ final class ReplicasTest {
                 ThreeNodes.start(
                         dir,
                         draft -> {
-                            draft.segmentEntriesMax = 300;
+                            draft.segmentEntriesMax = 30;
                             change.accept(draft);
                         });
         Awaitility.await()

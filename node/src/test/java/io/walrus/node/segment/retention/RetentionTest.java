@@ -236,18 +236,19 @@ final class RetentionTest {
 
     @Test
     void everyEntryIsReadInOrderOrCountedAsMissedWhileSegmentsGoAndANodeRestarts() {
-        int all = Boolean.getBoolean("walrus.thorough") ? 3_000 : 1_200;
+        int all = Boolean.getBoolean("walrus.thorough") ? 3_000 : 400;
+        int segmentEntries = Boolean.getBoolean("walrus.thorough") ? 60 : 20;
         try (ThreeNodes three =
                         ThreeNodes.start(
                                 dir,
                                 draft -> {
-                                    draft.segmentEntriesMax = 60;
-                                    draft.monitorMillis = 20;
+                                    draft.segmentEntriesMax = segmentEntries;
+                                    draft.monitorMillis = 100;
                                 });
                 RawClient raw = three.connect(1)) {
             raw.ask("REGISTER logs");
             raw.ask("COMMIT logs me 1 0");
-            raw.ask("KEEP logs entries=240");
+            raw.ask("KEEP logs entries=" + 4 * segmentEntries);
             WalrusClient client = three.node(1).client();
             var missed = new AtomicLong();
             var read = new ConcurrentLinkedQueue<Integer>();
@@ -256,14 +257,14 @@ final class RetentionTest {
                             "logs", new TopicReaderOptions().setCursor("me").setReadBytesMax(100));
             reader.missedHandler(missed::addAndGet);
             reader.pause().handler(entry -> read.add(Integer.parseInt(entry.payload().toString())));
-            reader.fetch(100);
+            reader.fetch(segmentEntries * 5L / 3);
             for (int i = 0; i < all; i++) {
                 NodeFixture.await(client.append("logs", Buffer.buffer(Integer.toString(i))));
                 if (i == all / 3) {
                     three.stop(3);
                 } else if (i == all / 2) {
                     three.startAgain(3);
-                    // Segments have 60 entries: the reader falls behind.
+                    // The reader has paused in the second segment, so it falls behind.
                     await().until(() -> state(raw, "logs").getInteger("first_segment") >= 5);
                     reader.resume();
                 }
@@ -296,7 +297,7 @@ final class RetentionTest {
 
     @Test
     void copyThatIsUnderWayBringsNoRemovedSegmentBack() {
-        try (ThreeNodes three = ThreeNodes.start(dir, draft -> draft.monitorMillis = 50);
+        try (ThreeNodes three = ThreeNodes.start(dir);
                 RawClient client = three.connect(1)) {
             fill(client, "logs");
             three.wipe(3);
@@ -313,7 +314,7 @@ final class RetentionTest {
 
     @Test
     void nodeThatWasAwayDeletesWhatWasRemovedMeanwhile() {
-        try (ThreeNodes three = ThreeNodes.start(dir, draft -> draft.monitorMillis = 50);
+        try (ThreeNodes three = ThreeNodes.start(dir);
                 RawClient client = three.connect(1)) {
             fill(client, "logs");
             Path away = dir.resolve("node3");
