@@ -1,5 +1,6 @@
 package io.walrus.wal;
 
+import io.walrus.wal.proof.Effort;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -10,9 +11,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.TestInfo;
 
 /** The combinations every behaviour must hold under, and the words tests are written in. */
 final class Setups {
+
+    private static final List<Named<FsyncPolicy>> POLICIES =
+            List.of(
+                    Named.of("each", FsyncPolicy.each()),
+                    Named.of("every", FsyncPolicy.every(Duration.ofMillis(20))),
+                    Named.of("window", FsyncPolicy.window(Duration.ofMillis(5))),
+                    Named.of("none", FsyncPolicy.none()));
 
     private Setups() {}
 
@@ -33,19 +43,22 @@ final class Setups {
         }
     }
 
-    static Stream<Setup> all() {
+    /**
+     * Returns every policy and every backend at least once. The test's name decides how they are
+     * paired, so that different tests cover different pairs. A thorough run gets all pairs.
+     */
+    static Stream<Setup> all(TestInfo test) {
+        List<Backend> backends = Backends.here().toList();
+        int rotation =
+                Math.floorMod(
+                        test.getTestMethod().orElseThrow().getName().hashCode(), backends.size());
         List<Setup> all = new ArrayList<>();
-        for (Backend backend : Backends.here().toList()) {
-            all.add(new Setup(backend + " each", backend, FsyncPolicy.each()));
-            all.add(
-                    new Setup(
-                            backend + " every", backend, FsyncPolicy.every(Duration.ofMillis(20))));
-            all.add(
-                    new Setup(
-                            backend + " window",
-                            backend,
-                            FsyncPolicy.window(Duration.ofMillis(5))));
-            all.add(new Setup(backend + " none", backend, FsyncPolicy.none()));
+        for (int round = 0; round < Effort.of(1, backends.size()); round++) {
+            for (int n = 0; n < POLICIES.size(); n++) {
+                Backend backend = backends.get((rotation + round + n) % backends.size());
+                Named<FsyncPolicy> policy = POLICIES.get(n);
+                all.add(new Setup(backend + " " + policy.getName(), backend, policy.getPayload()));
+            }
         }
         return all.stream();
     }
@@ -59,7 +72,7 @@ final class Setups {
     }
 
     static String text(Entry entry) {
-        return StandardCharsets.UTF_8.decode(entry.payload().duplicate()).toString();
+        return new String(entry.bytes(), StandardCharsets.UTF_8);
     }
 
     /** Every entry from an offset on, as text. */
