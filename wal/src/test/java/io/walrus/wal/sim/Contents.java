@@ -415,13 +415,18 @@ final class Contents {
         int zerosTo = Math.min(to, stored.length);
         if (zerosFrom < zerosTo) {
             ownStored();
-            Arrays.fill(stored, zerosFrom, zerosTo, (byte) 0);
+            zero(stored, zerosFrom, zerosTo);
         }
     }
 
     private static void zeroFrom(byte[] image, int from) {
-        if (from < image.length) {
-            Arrays.fill(image, from, image.length, (byte) 0);
+        zero(image, from, image.length);
+    }
+
+    /** Without the optimizing compiler, {@code Arrays.fill} writes one byte at a time. */
+    private static void zero(byte[] image, int from, int to) {
+        for (int at = from; at < to; at += ZEROS.length) {
+            System.arraycopy(ZEROS, 0, image, at, Math.min(ZEROS.length, to - at));
         }
     }
 
