@@ -50,7 +50,7 @@ final class DamagedEndTest {
         int end = LogOnDisk.find(closed.files().get(file), BATCH.get(2)) + BATCH.get(2).length();
         int start = LogOnDisk.find(closed.files().get(file), "entry 6") + "entry 6".length() + 1;
         // Odd, so that every bit of a byte has its turn.
-        int step = Effort.of(5, 1);
+        int step = Effort.of(7, 1);
         for (long bit = 8L * start; bit < 8L * end; bit += step) {
             log.disk = closed.copy();
             log.disk.flipBit(file, bit);

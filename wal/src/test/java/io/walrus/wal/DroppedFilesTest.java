@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A file that recovery gave up never comes back, whatever the next power cut takes. */
 final class DroppedFilesTest {
 
-    private static final int SEEDS = Effort.of(60, 600);
+    private static final int SEEDS = Effort.of(30, 600);
 
     @ParameterizedTest
     @EachBackend

@@ -161,7 +161,7 @@ final class FaultTableProofTest {
         }
         log.wal.delete("deleted");
         log.append("new");
-        for (int seed = 0; seed < SEEDS; seed++) {
+        for (int seed = 0; seed < Effort.of(3, SEEDS); seed++) {
             SimulatedDisk next = log.disk.copy().crash(seed);
             try (Wal wal = Wal.open(log.options, next)) {
                 assertThat(wal.topics()).containsExactlyInAnyOrder("filler", TOPIC);

@@ -3,6 +3,7 @@ package io.walrus.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.wal.WalException.Kind;
+import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.LogPaths;
 import org.junit.jupiter.api.Timeout;
@@ -13,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 final class ManyStreamsSyncTest {
 
     private static final int TOPICS = 40;
-    private static final int SEEDS = 8;
+    private static final int SEEDS = Effort.of(4, 8);
 
     /** Three of them take two files. */
     private static final String PAYLOAD = "x".repeat(6_000);
@@ -34,7 +35,7 @@ final class ManyStreamsSyncTest {
     @ParameterizedTest
     @EachBackend
     void aForceThatFailsIsHeardAndTheNextOpeningMakesUpForIt(Backend backend) {
-        for (int skip = 0; skip < 2 * TOPICS; skip += 7) {
+        for (int skip = 0; skip < 2 * TOPICS; skip += Effort.of(19, 7)) {
             var log = new LogOnDisk(FsyncPolicy.none(), backend);
             appendToAll(log);
             log.disk.failOnce(DiskCall.FORCE, path -> LogPaths.isBelow(path, "streams"), skip);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.wal.format.LogLayout;
+import io.walrus.wal.proof.Effort;
 import io.walrus.wal.proof.ManualClock;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.ByteBuffer;
@@ -50,7 +51,7 @@ class SingleThreadedEngineTest {
     @ParameterizedTest(name = "{index}")
     @MethodSource("everyPolicyAndBackend")
     void aSeedDeterminesEveryDiskCallAndEveryByte(WalOptions options) {
-        for (long seed = 0; seed < 5; seed++) {
+        for (long seed = 0; seed < Effort.of(1, 5); seed++) {
             assertThat(new Workload(options, seed).run())
                     .isEqualTo(new Workload(options, seed).run())
                     .isNotEqualTo(new Workload(options, seed + 1).run());
@@ -60,7 +61,7 @@ class SingleThreadedEngineTest {
     @ParameterizedTest(name = "{index}")
     @MethodSource("everyPolicyAndBackend")
     void durableEntriesSurviveCrashes(WalOptions options) {
-        for (long seed = 100; seed < 130; seed++) {
+        for (long seed = 100; seed < 100 + Effort.of(5, 30); seed++) {
             new Workload(options, seed).run();
         }
     }

@@ -9,6 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.walrus.wal.Setups.Setup;
+import io.walrus.wal.disk.RealDisk;
+import io.walrus.wal.thread.ThreadedRuntime;
+import io.walrus.wal.uring.Uring;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +21,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
@@ -280,7 +284,13 @@ class StreamLifecycleTest {
                         .clock(clock)
                         .retention(Retention.ofAge(Duration.ofHours(1)))
                         .retention("kept", Retention.ofAge(Duration.ofSeconds(Long.MAX_VALUE - 1)));
-        try (Wal wal = Wal.open(keep)) {
+        var skippedNanos = new AtomicLong();
+        var runtime = new ThreadedRuntime(() -> System.nanoTime() + skippedNanos.get());
+        try (Wal wal =
+                Wal.open(
+                        keep,
+                        backend == Backend.IO_URING ? Uring.disk() : new RealDisk(),
+                        runtime)) {
             for (int i = 0; i < 50; i++) {
                 wal.append("events", new byte[10_000]);
                 wal.append("kept", new byte[10_000]);
@@ -288,15 +298,23 @@ class StreamLifecycleTest {
             assertThat(wal.startOffset("events")).isZero();
             clock.millis = 3_700_000;
             wal.append("events", new byte[10_000]);
+            skipToTheNextSweep(wal, skippedNanos);
             await().untilAsserted(() -> assertThat(wal.startOffset("events")).isPositive());
             assertThat(wal.readAt("events", 49, 1)).hasSize(1);
             clock.millis = 7_400_000;
+            skipToTheNextSweep(wal, skippedNanos);
             await().untilAsserted(() -> assertThat(wal.entryCount("events")).isZero());
             assertThat(wal.append("events", new byte[1])).isEqualTo(51);
             assertThat(wal.readAt("events", 51, 1)).hasSize(1);
             assertThat(wal.startOffset("kept")).isZero();
             assertThat(wal.append("kept", new byte[1])).isEqualTo(50);
         }
+    }
+
+    private static void skipToTheNextSweep(Wal wal, AtomicLong skippedNanos) {
+        skippedNanos.addAndGet(Duration.ofSeconds(1).toNanos());
+        // This wakes the thread that sweeps.
+        wal.sync();
     }
 
     /** A wall clock that a test sets. */

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 class ToolAfterCrashTest {
 
     private static final Path DIR = Path.of("/log").toAbsolutePath();
-    private static final int SEEDS = Effort.of(12, 40);
+    private static final int SEEDS = Effort.of(4, 40);
 
     @TempDir private Path real;
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.walrus.wal.WalException;
 import io.walrus.wal.WalException.Kind;
+import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.IOException;
@@ -72,7 +73,8 @@ class CatalogFaultTest {
         Map<String, StreamRecord> streams = written();
         byte[] good = bytes();
         int bits = usedBytes(good) * 8 + 64;
-        for (int bit = 0; bit < bits; bit++) {
+        // A step of seven reaches every byte, and every position within a byte.
+        for (int bit = 0; bit < bits; bit += Effort.of(7, 1)) {
             byte[] flipped = good.clone();
             flipped[bit / 8] ^= (byte) (1 << bit % 8);
             SimulatedDisk copy = diskWith(flipped);

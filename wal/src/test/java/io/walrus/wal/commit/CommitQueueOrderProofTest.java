@@ -71,6 +71,7 @@ public final class CommitQueueOrderProofTest {
                                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                                 "-XX:+EnableDynamicAgentLoading",
                                 "-XX:TieredStopAtLevel=1",
+                                "-XX:+UseSerialGC",
                                 "-cp",
                                 System.getProperty("java.class.path"),
                                 Stress.class.getName(),
