@@ -64,9 +64,11 @@ class BootHistoryTest {
     }
 
     @Test
-    void bootsAndProposalSequencesGrowThroughMillionsOfStarts() {
+    void bootsAndProposalSequencesKeepGrowingInARestartLoop() {
         BootHistory history = backup;
-        for (int start = 0; start < 2_000_000; start++) {
+        // The random steps have shrunk to nothing after about 700,000 starts.
+        int starts = Boolean.getBoolean("walrus.thorough") ? 2_000_000 : 800_000;
+        for (int start = 0; start < starts; start++) {
             long previous = history.current();
             history = history.booted(random).registered();
             if (history.current() <= previous || (history.current() << 32) <= (previous << 32)) {

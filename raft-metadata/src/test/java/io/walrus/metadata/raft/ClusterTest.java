@@ -43,21 +43,15 @@ final class ClusterTest {
     }
 
     @Test
-    void proposalFromAFollowerReachesTheLeaderAndIsVisibleAtTheFollower() {
+    void followerSeesItsOwnProposalAtOnceAndOthersAfterCatchingUp() {
         try (Members members = Members.of(3, directory)) {
+            RaftMetadata leader = members.leader();
             RaftMetadata follower = members.follower();
             Outcome outcome =
                     Members.await(follower.propose(new CreateTopic("logs", Placement.single(2))));
             assertThat(outcome.isApplied()).isTrue();
             assertThat(follower.view().topics()).containsOnlyKeys("logs");
-        }
-    }
 
-    @Test
-    void whatWasProposedElsewhereIsVisibleAfterCatchingUp() {
-        try (Members members = Members.of(3, directory)) {
-            RaftMetadata leader = members.leader();
-            RaftMetadata follower = members.follower();
             for (int i = 0; i < 50; i++) {
                 String topic = "logs" + i;
                 Members.await(leader.propose(new CreateTopic(topic, Placement.single(1))));
@@ -70,13 +64,13 @@ final class ClusterTest {
 
     @Test
     void memberWithoutALeaderSaysThatItCouldNotCatchUp() {
-        try (Members members = Members.of(3, directory)) {
-            int left = Members.idOf(members.follower());
-            members.all().stream()
-                    .map(Members::idOf)
-                    .filter(id -> id != left)
-                    .forEach(members::stop);
-            assertThat(Members.await(members.get(left).catchUp())).isFalse();
+        try (Members members = Members.of(2, directory)) {
+            // Longer than one attempt, so that the member also tries again.
+            RaftMetadata left = members.start(members.options(3).proposalTimeoutMillis(2_200));
+            members.stop(1);
+            members.stop(2);
+            Members.eventually(() -> !Members.leads(left));
+            assertThat(Members.await(left.catchUp())).isFalse();
         }
     }
 

@@ -51,6 +51,7 @@ class OwnTransportTest {
                 .addAll(
                         List.of(
                                 "-XX:TieredStopAtLevel=1",
+                                "-XX:+UseSerialGC",
                                 "-cp",
                                 classPath,
                                 Application.class.getName(),

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 final class PortFuzzTest {
 
     private static final MetadataCodec CODEC = new MetadataCodec();
+    private static final int ROUNDS = Boolean.getBoolean("walrus.thorough") ? 5_000 : 1_000;
 
     /** What a document of that name is read as; a hello comes from anybody. */
     private record Message(String name, Class<?> type) {}
@@ -35,7 +36,7 @@ final class PortFuzzTest {
     /** The first byte says after how many bytes each read ends. */
     @Test
     void aStreamGivesTheSameFramesHoweverItIsCut() {
-        Corpus.of(getClass(), "fuzz-frames").feed(PortFuzzTest::isCutAlike);
+        Corpus.of(getClass(), "fuzz-frames").feed(ROUNDS, PortFuzzTest::isCutAlike);
     }
 
     @Fuzzed("fuzz-frames")
@@ -71,7 +72,7 @@ final class PortFuzzTest {
     /** The first byte picks what is expected. */
     @Test
     void anyBodyIsAMessageOrRefusedAsSuch() {
-        Corpus.of(getClass(), "fuzz-messages").feed(PortFuzzTest::isReadOrRefused);
+        Corpus.of(getClass(), "fuzz-messages").feed(ROUNDS, PortFuzzTest::isReadOrRefused);
     }
 
     @Fuzzed("fuzz-messages")
