@@ -88,6 +88,11 @@ public final class CliRun {
                 streams -> WalrusCommandLine.run(streams, arguments, () -> subcommands.toArray()));
     }
 
+    /** Builds only the given command, which takes a fraction of the time for all of them. */
+    public CliRun runOnly(Object command, String... arguments) {
+        return run(streams -> WalrusCommandLine.runOnly(streams, arguments, command));
+    }
+
     /** One plain request; it fails if the whole command line was needed for it. */
     public static CliRun plain(String... arguments) {
         return new CliRun()

@@ -25,7 +25,10 @@ class WordsFuzzTest {
 
     @Test
     void anyWordIsUnderstoodOrAUsageError() {
-        Corpus.of(getClass(), "fuzz-words").feed(WordsFuzzTest::isUnderstoodOrRefused);
+        Corpus.of(getClass(), "fuzz-words")
+                .feed(
+                        Boolean.getBoolean("walrus.thorough") ? 5_000 : 1_000,
+                        WordsFuzzTest::isUnderstoodOrRefused);
     }
 
     @Fuzzed("fuzz-words")

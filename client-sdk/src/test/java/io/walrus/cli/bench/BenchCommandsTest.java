@@ -21,6 +21,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class BenchCommandsTest extends CliAtServer {
 
+    /** More requests than a test needs. Without a limit, the warm-up takes three seconds. */
+    private static final String AMPLE_COUNT = "--count=1000";
+
     @Test
     void putSendsExactlyAsManyAndReadsThemBack() {
         log.with("t", "of somebody else");
@@ -178,10 +181,11 @@ class BenchCommandsTest extends CliAtServer {
                                 ? new Reply.Err(ErrorCode.TOO_LARGE, "an entry may have 9 bytes")
                                 : log.apply(request));
 
-        CliRun run = run("bench", "put", "t", "--duration", "10m", "--clients", "2");
+        CliRun run = run("bench", "put", "t", AMPLE_COUNT, "--clients", "2");
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err()).contains("TOO_LARGE an entry may have 9 bytes");
+        assertThat(server.received()).hasSizeLessThan(500);
     }
 
     @Test
@@ -200,7 +204,17 @@ class BenchCommandsTest extends CliAtServer {
         log.with("t", "of somebody else");
         run("bench", "put", "t", "--count", "300", "--clients", "3", "--size", "20");
 
-        CliRun run = run("bench", "get", "t", "--clients", "2", "--in-flight", "5", "--verify");
+        CliRun run =
+                run(
+                        "bench",
+                        "get",
+                        "t",
+                        AMPLE_COUNT,
+                        "--clients",
+                        "2",
+                        "--in-flight",
+                        "5",
+                        "--verify");
 
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(run.out())
@@ -217,7 +231,8 @@ class BenchCommandsTest extends CliAtServer {
         entries.set(3, entries.set(4, entries.get(3)));
         entries.add(entries.get(17));
 
-        CliRun run = run("bench", "get", "t", "--clients", "1", "--verify", "-o", "json");
+        CliRun run =
+                run("bench", "get", "t", AMPLE_COUNT, "--clients", "1", "--verify", "-o", "json");
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(new JsonObject(run.out()).getJsonObject("verified"))
@@ -236,7 +251,17 @@ class BenchCommandsTest extends CliAtServer {
         run("bench", "put", "t", "--clients", "1", "--count", "10", "--size", "64");
         log.entries("t").add(4, log.entries("t").get(4));
 
-        CliRun run = run("bench", "get", "t", "--clients", "2", "--rate", "1000", "--verify");
+        CliRun run =
+                run(
+                        "bench",
+                        "get",
+                        "t",
+                        AMPLE_COUNT,
+                        "--clients",
+                        "2",
+                        "--rate",
+                        "1000",
+                        "--verify");
 
         assertThat(run.err()).contains("verification failed: 10 found, 0 lost, 1 duplicated");
     }

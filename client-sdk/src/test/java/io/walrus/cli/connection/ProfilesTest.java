@@ -6,6 +6,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.cli.CliAtServer;
 import io.walrus.cli.CliRun;
 import io.walrus.cli.cluster.NodeDrainCommand;
+import io.walrus.cli.command.ProfileCommand;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.internal.PasswordToken;
 import io.walrus.protocol.Command;
@@ -42,7 +43,12 @@ class ProfilesTest extends CliAtServer {
     void createProfile() throws IOException {
         environment.put("HOME", home.toString());
         Path token = Files.writeString(home.resolve("token"), "of-prod\r\n");
-        succeed("profile create prod --use --token-file=~/token --addr " + prod.address());
+        String line = "profile create prod --use --token-file=~/token --addr " + prod.address();
+        CliRun created =
+                new CliRun()
+                        .environment(environment)
+                        .runOnly(new ProfileCommand(), line.split(" ", -1));
+        assertThat(created.exitCode()).as(created.err()).isZero();
         Files.delete(token);
     }
 

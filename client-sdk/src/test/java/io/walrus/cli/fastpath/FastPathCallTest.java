@@ -208,6 +208,7 @@ class FastPathCallTest extends CliAtServer {
         List<String> plain = List.of("put t x", "register t", "get t", "state t", "metrics");
         Corpus.of(Verb.class, "fuzz-replies")
                 .feed(
+                        Boolean.getBoolean("walrus.thorough") ? 5_000 : 500,
                         input -> {
                             if (input.length > 1) {
                                 int which = Byte.toUnsignedInt(input[0]) % plain.size();

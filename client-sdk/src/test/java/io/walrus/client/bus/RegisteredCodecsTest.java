@@ -69,6 +69,8 @@ class RegisteredCodecsTest {
         Process java =
                 new ProcessBuilder(
                                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "-XX:TieredStopAtLevel=1",
+                                "-XX:+UseSerialGC",
                                 "--module-path",
                                 modules,
                                 "--add-modules",
