@@ -73,6 +73,10 @@ final class PublicApi {
 
     private static final Pattern OWN_TYPE = Pattern.compile("io\\.walrus\\.[\\w.$]+");
 
+    /** Leaves out the subpackages, which have most of the classes. */
+    private static final Pattern CLASS_FILE =
+            Pattern.compile(".*/(" + String.join("|", PACKAGES).replace('.', '/') + ")/[^/]+");
+
     private PublicApi() {}
 
     /** The signatures of each type, by its name, from the classes on the class path. */
@@ -81,6 +85,7 @@ final class PublicApi {
         for (JavaClass type :
                 new ClassFileImporter()
                         .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+                        .withImportOption(file -> file.matches(CLASS_FILE))
                         .importPackages(PACKAGES)) {
             if (PACKAGES.contains(type.getPackageName())) {
                 open.add(type.getName());

@@ -1,5 +1,7 @@
 package io.walrus.it.architecture;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,13 +11,19 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import io.vertx.core.CompositeFuture;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.walrus.node.WalrusNode;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Packages import only what {@link ModuleMap} allows. */
@@ -39,6 +47,34 @@ class DependencyRulesTest {
                     "HealthCheck",
                     "NodeLoad",
                     "TransactionPages");
+
+    private static final List<String> BELOW_ADAPTERS =
+            Stream.of(
+                            "plane",
+                            "routing",
+                            "operation",
+                            "segment",
+                            "storage",
+                            "observe",
+                            "task",
+                            "assembly.data",
+                            "assembly.maintenance",
+                            "assembly.membership")
+                    .map(name -> "io.walrus.node." + name + "..")
+                    .toList();
+
+    /** Vert.x deploys the first three, and the others use its sockets. */
+    private static final String AT_VERTX =
+            "RoutingVerticle|StorageVerticle|OutOfMemoryWatch|PeerLinks|PeerPool|PeerTransport|ReplyCollector";
+
+    private static final ArchRule NO_VERTX_FUTURES =
+            noClasses()
+                    .that()
+                    .haveNameNotMatching(".*\\.(" + AT_VERTX + ")(\\$.*)?")
+                    .should()
+                    .dependOnClassesThat()
+                    .belongToAnyOf(Future.class, CompositeFuture.class, Promise.class)
+                    .because("code below the adapters uses CompletionStage and task.Stages");
 
     @Test
     void packagesImportOnlyWhatTheMapAllows() {
@@ -145,10 +181,24 @@ class DependencyRulesTest {
     }
 
     @Test
+    void codeBelowTheAdaptersUsesNoFutureOrPromise() {
+        NO_VERTX_FUTURES.check(
+                CLASSES.that(resideInAnyPackage(BELOW_ADAPTERS.toArray(String[]::new))));
+    }
+
+    @Test
+    void useOfAFutureIsReported() {
+        JavaClasses api = CLASSES.that(equivalentTo(WalrusNode.class));
+
+        assertThatThrownBy(() -> NO_VERTX_FUTURES.check(api))
+                .hasMessageContaining("WalrusNode.start()");
+    }
+
+    @Test
     void brokenRuleIsReported() {
-        assertThatThrownBy(() -> onlyImports("io.walrus.node..", "java.lang..").check(CLASSES))
+        assertThatThrownBy(() -> onlyImports("io.walrus.node.task", "java.lang..").check(CLASSES))
                 .isInstanceOf(AssertionError.class)
-                .hasMessageContaining("io.walrus.node");
+                .hasMessageContaining("io.walrus.node.task.Stages");
     }
 
     private static ArchRule onlyImports(String packages, String... allowed) {
