@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The checker on histories in which topics and groups are deleted and retention runs. */
 class DeletionAndRetentionTest {
     private static final String TOPIC = "orders";
+    private static final int SEEDS = Boolean.getBoolean("walrus.thorough") ? 1_000 : 250;
     private static final Place FIRST = new Place(1, 0);
 
     private final HistoryRecorder recorder = new HistoryRecorder();
@@ -23,7 +24,7 @@ class DeletionAndRetentionTest {
     @Test
     @Tag("slow")
     void aCorrectLogRaisesNoAlarm() {
-        for (long seed = 1; seed <= 1_000; seed++) {
+        for (long seed = 1; seed <= SEEDS; seed++) {
             assertThat(HistoryChecker.check(DeletingLog.run(seed, Bug.NONE)))
                     .as("seed %d", seed)
                     .isEmpty();

@@ -17,9 +17,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The checker against histories made from seeds: silent on good ones, right about bad ones. */
 @Tag("slow")
 class SeededHistoryTest {
-    private static final int GOOD_HISTORIES = 2_000;
-    private static final int SPOILED_TRIES = 500;
-    private static final int SPOILED_MIN = 100;
+    private static final boolean IS_THOROUGH = Boolean.getBoolean("walrus.thorough");
+    private static final int GOOD_HISTORIES = IS_THOROUGH ? 2_000 : 500;
+    private static final int SPOILED_TRIES = IS_THOROUGH ? 500 : 100;
+    private static final int SPOILED_MIN = SPOILED_TRIES / 5;
 
     record Spoiling(String name, Function<DefectInjector, Optional<History>> way, Defect defect) {
         @Override
