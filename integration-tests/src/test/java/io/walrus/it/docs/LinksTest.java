@@ -10,9 +10,11 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -30,6 +32,8 @@ class LinksTest {
     private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
     private static final Pattern RELATIVE_LINK = Pattern.compile("\\]\\((?![a-z]+:)([^)\\s]+)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.+)$");
+
+    private final Map<Path, Set<String>> anchorsByPage = new HashMap<>();
 
     @Test
     void everyRelativeLinkResolves() throws IOException {
@@ -51,7 +55,7 @@ class LinksTest {
         assertLinksResolve(dir.resolve(name), "docs");
     }
 
-    private static void assertLinksResolve(Path root, String manual) throws IOException {
+    private void assertLinksResolve(Path root, String manual) throws IOException {
         List<Path> pages = pages(root);
         assertThat(pages)
                 .contains(root.resolve("README.md"), root.resolve(manual).resolve("concepts.md"));
@@ -82,7 +86,7 @@ class LinksTest {
         assertThat(brokenLinks(page)).containsExactly("missing.md", "other.md#top", "#comment");
     }
 
-    private static List<String> brokenLinks(Path page) throws IOException {
+    private List<String> brokenLinks(Path page) throws IOException {
         var broken = new ArrayList<String>();
         var links = RELATIVE_LINK.matcher(prose(page));
         while (links.find()) {
@@ -99,7 +103,11 @@ class LinksTest {
     /**
      * Derives anchors from headings as GitHub does, including the suffix for a repeated heading.
      */
-    private static Set<String> anchors(Path page) throws IOException {
+    private Set<String> anchors(Path page) throws IOException {
+        Set<String> known = anchorsByPage.get(page);
+        if (known != null) {
+            return known;
+        }
         var anchors = new HashSet<String>();
         var headings = HEADING.matcher(prose(page));
         while (headings.find()) {
@@ -114,6 +122,7 @@ class LinksTest {
                 anchor = slug + "-" + repeat;
             }
         }
+        anchorsByPage.put(page, anchors);
         return anchors;
     }
 
