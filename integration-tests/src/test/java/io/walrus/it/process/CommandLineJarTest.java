@@ -58,12 +58,12 @@ class CommandLineJarTest {
     @Test
     void onePutAndOneGetWithNothingButDataOnStandardOutput() {
         assertThat(walrus("register", "one").exitCode()).isZero();
-        WalrusJar.Result put = process("put", "one", "hello world");
+        WalrusJar.Result put = walrus("put", "one", "hello world");
         assertThat(put.exitCode()).as(put.err()).isZero();
         WalrusJar.Result get = process("get", "one");
         assertThat(get.exitCode()).isZero();
         assertThat(get.out()).isEqualTo("hello world\n");
-        WalrusJar.Result empty = process("get", "one");
+        WalrusJar.Result empty = walrus("get", "one");
         assertThat(empty.exitCode()).isZero();
         assertThat(empty.out()).isEmpty();
         assertThat(empty.err()).isNotEmpty();

@@ -60,7 +60,7 @@ class DemoJarTest {
     void aFileOfAFewLinesIsRefusedInOneLine() throws IOException {
         Path text = Files.writeString(dir.resolve("few.txt"), "one\ntwo\n");
 
-        WalrusJar.Result result = WalrusJar.run("demo", text.toString());
+        WalrusJar.Result result = LoadedJar.runNodeCommand("demo", text.toString());
 
         assertThat(result.exitCode()).isEqualTo(2);
         assertThat(result.err()).contains("2 lines are too few").doesNotContain("\tat ");
@@ -68,7 +68,8 @@ class DemoJarTest {
 
     @Test
     void missingFileIsReportedInOneLine() {
-        WalrusJar.Result result = WalrusJar.run("demo", dir.resolve("nothing").toString());
+        WalrusJar.Result result =
+                LoadedJar.runNodeCommand("demo", dir.resolve("nothing").toString());
         assertThat(result.exitCode()).isEqualTo(2);
         assertThat(result.err())
                 .contains("nothing")

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
@@ -23,8 +24,7 @@ import java.util.random.RandomGenerator;
  * class loader, so a command uses nothing from the tests' class path.
  *
  * <p>A new JVM takes more than a second of CPU time for each command. Use {@link WalrusJar} if the
- * process itself matters, or for commands that belong to the node, such as {@code node} and {@code
- * wal}.
+ * process itself matters, or for a command that starts a node.
  */
 public final class LoadedJar {
 
@@ -38,6 +38,16 @@ public final class LoadedJar {
     }
 
     public static WalrusJar.Result run(Path jar, byte[] stdin, String... args) {
+        return run(jar, stdin, false, args);
+    }
+
+    /** Runs a command that the node adds to this build's jar, such as {@code node drain}. */
+    static WalrusJar.Result runNodeCommand(String... args) {
+        return run(WalrusJar.path(), new byte[0], true, args);
+    }
+
+    private static WalrusJar.Result run(
+            Path jar, byte[] stdin, boolean hasNodeCommands, String[] args) {
         var out = new ByteArrayOutputStream();
         var err = new ByteArrayOutputStream();
         Thread thread = Thread.currentThread();
@@ -46,7 +56,10 @@ public final class LoadedJar {
         // Vert.x finds its services through this loader.
         thread.setContextClassLoader(loader);
         try {
-            int exitCode = run(loader, streams(loader, stdin, out, err), args);
+            Object streams = streams(loader, stdin, out, err);
+            Object[] added =
+                    hasNodeCommands ? nodeCommands(loader, streams, out, err) : new Object[0];
+            int exitCode = run(loader, streams, args, () -> added);
             return new WalrusJar.Result(exitCode, out.toByteArray(), err.toString(UTF_8));
         } catch (ReflectiveOperationException failed) {
             throw new IllegalStateException("cannot run a command of " + jar, failed);
@@ -68,7 +81,8 @@ public final class LoadedJar {
     }
 
     /** Does what the jar's main class does, with methods that every release has. */
-    private static int run(ClassLoader loader, Object streams, String[] args)
+    private static int run(
+            ClassLoader loader, Object streams, String[] args, Supplier<Object[]> nodeCommands)
             throws ReflectiveOperationException {
         Class<?> commandLine = loader.loadClass("io.walrus.cli.WalrusCommandLine");
         var fast =
@@ -79,11 +93,33 @@ public final class LoadedJar {
         if (fast.isPresent()) {
             return fast.getAsInt();
         }
-        Supplier<Object[]> noNodeCommands = () -> new Object[0];
         return (int)
                 commandLine
                         .getMethod("run", streams.getClass(), String[].class, Supplier.class)
-                        .invoke(null, streams, args, noNodeCommands);
+                        .invoke(null, streams, args, nodeCommands);
+    }
+
+    private static Object[] nodeCommands(
+            ClassLoader loader, Object streams, OutputStream out, OutputStream err)
+            throws ReflectiveOperationException {
+        BiFunction<Throwable, Object, String> explanation =
+                (failure, options) -> failure.toString();
+        return (Object[])
+                loader.loadClass("io.walrus.node.command.NodeCommands")
+                        .getMethod(
+                                "all",
+                                Map.class,
+                                streams.getClass(),
+                                PrintStream.class,
+                                PrintStream.class,
+                                BiFunction.class)
+                        .invoke(
+                                null,
+                                Map.of(),
+                                streams,
+                                new PrintStream(out, true, UTF_8),
+                                new PrintStream(err, true, UTF_8),
+                                explanation);
     }
 
     private static Object streams(

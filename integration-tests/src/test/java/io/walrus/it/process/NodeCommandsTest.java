@@ -20,22 +20,24 @@ class NodeCommandsTest {
     @TempDir private Path dir;
 
     private static WalrusJar.Result ok(String... args) {
-        WalrusJar.Result result = WalrusJar.run(args);
+        WalrusJar.Result result = LoadedJar.runNodeCommand(args);
         assertThat(result.exitCode()).as(result.err()).isZero();
         return result;
     }
 
     @Test
-    void aNodeIsDrainedAndLeavesAndItsProcessEnds() {
+    void aNodeJoinsIsDrainedAndLeavesAndItsProcessEnds() {
         try (var one = NodeUnderTest.start(dir.resolve("one"), PATIENT);
-                var two =
-                        NodeUnderTest.start(
-                                dir.resolve("two"),
-                                PATIENT,
-                                "--node-id",
-                                "2",
-                                "--join",
-                                "127.0.0.1:" + one.raftPort())) {
+                var two = joining(one)) {
+            two.awaitReady();
+            assertThat(two.said()).anyMatch(line -> line.contains("node 2 is ready"));
+            assertThat(ok("--addr", one.address(), "cluster", "nodes").out())
+                    .contains(two.address());
+            // The node joins as a learner, and is to leave as a voter.
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(60))
+                    .until(() -> ok("--addr", one.address(), "metrics").out().contains("[[1,2]]"));
+
             ok("--addr", one.address(), "register", "events");
             ok("--addr", two.address(), "put", "events", "x");
             ok("--addr", two.address(), "topic", "roll", "events");
@@ -48,15 +50,32 @@ class NodeCommandsTest {
                             state -> state.contains("\"leader_node\":1"));
             ok("node", "drain", "--undo", "--addr", two.address());
             WalrusJar.Result left =
-                    WalrusJar.run("node", "leave", "--force", "--addr", two.address());
+                    LoadedJar.runNodeCommand("node", "leave", "--force", "--addr", two.address());
             assertThat(left.exitCode()).as(left.err()).isZero();
             two.awaitEnd();
             assertThat(two.said()).contains("walrus node 2 has left its cluster");
             assertThatItHearsThatItIsOut();
-            WalrusJar.Result alone = WalrusJar.run("node", "leave", "--addr", one.address());
+            WalrusJar.Result alone =
+                    LoadedJar.runNodeCommand("node", "leave", "--addr", one.address());
             assertThat(alone.exitCode()).isEqualTo(1);
             assertThat(alone.err()).contains("the only node of a cluster cannot leave it");
         }
+    }
+
+    private NodeUnderTest joining(NodeUnderTest member) {
+        return NodeUnderTest.launch(
+                PATIENT,
+                List.of(
+                        "--node-id",
+                        "2",
+                        "join",
+                        "127.0.0.1:" + member.raftPort(),
+                        "--data-dir",
+                        dir.resolve("two").toString(),
+                        "--client-port",
+                        "0",
+                        "--raft-port",
+                        "0"));
     }
 
     private void assertThatItHearsThatItIsOut() {
@@ -73,36 +92,12 @@ class NodeCommandsTest {
     }
 
     @Test
-    void joinStartsANodeThatJoins() {
-        try (var one = NodeUnderTest.start(dir.resolve("first"), PATIENT);
-                var two =
-                        NodeUnderTest.launch(
-                                PATIENT,
-                                List.of(
-                                        "--node-id",
-                                        "2",
-                                        "join",
-                                        "127.0.0.1:" + one.raftPort(),
-                                        "--data-dir",
-                                        dir.resolve("second").toString(),
-                                        "--client-port",
-                                        "0",
-                                        "--raft-port",
-                                        "0"))) {
-            two.awaitReady();
-            assertThat(two.said()).anyMatch(line -> line.contains("node 2 is ready"));
-            assertThat(ok("--addr", one.address(), "cluster", "nodes").out())
-                    .contains(two.address());
-        }
-    }
-
-    @Test
     void joinWithoutAnAddressOrWithAWrongOneIsRefusedAtOnce() {
-        WalrusJar.Result none = WalrusJar.run("node", "join");
+        WalrusJar.Result none = LoadedJar.runNodeCommand("node", "join");
         assertThat(none.exitCode()).isEqualTo(2);
         assertThat(none.err()).contains("HOST:RAFTPORT");
         WalrusJar.Result twice =
-                WalrusJar.run("node", "--join", "127.0.0.1:1", "join", "127.0.0.1:2");
+                LoadedJar.runNodeCommand("node", "--join", "127.0.0.1:1", "join", "127.0.0.1:2");
         assertThat(twice.exitCode()).isEqualTo(2);
         assertThat(twice.err()).contains("cannot be used together");
         for (String[] wrong :
