@@ -18,37 +18,47 @@ class NodeJarTest {
     @TempDir private Path dir;
 
     @Test
-    void theStartMessageSaysWhoListensWhereAndWhereTheDataIs() {
-        try (var node = NodeUnderTest.start(dir)) {
-            assertThat(String.join("\n", node.said()))
-                    .contains("node 1 is ready")
-                    .contains("clients  127.0.0.1:" + node.clientPort())
-                    .contains("raft     127.0.0.1:")
-                    .contains(dir.toString())
-                    .contains("fsync: each")
-                    .doesNotContain(" WARN ")
-                    .doesNotContain("Exception");
-        }
-    }
-
-    @Test
-    void sigtermStopsItCleanlyAndTheNextStartRecoversNothing() {
-        try (var node = NodeUnderTest.start(dir)) {
+    void nodeAnnouncesItselfLocksItsDirectoryAndStopsCleanlyOnSigterm() throws IOException {
+        try (var node = NodeUnderTest.start(dir);
+                var wire = new Wire(node.clientPort())) {
+            assertStartMessage(node);
+            assertSecondStartIsRefused(node);
+            assertThat(wire.ask("REGISTER events")).isEqualTo("OK");
+            assertThat(wire.ask("PUT events hello")).isEqualTo("OK");
             node.terminate();
             assertThat(node.said()).contains("walrus node 1 stopped");
         }
+        WalrusJar.Result verified =
+                LoadedJar.runNodeCommand("wal", "verify", dir.resolve("log").toString());
+        assertThat(verified.exitCode()).as(verified.err()).isZero();
         try (var again = NodeUnderTest.start(dir)) {
             assertThat(String.join("\n", again.said())).contains("no torn writes");
         }
     }
 
+    private void assertStartMessage(NodeUnderTest node) {
+        assertThat(String.join("\n", node.said()))
+                .contains("node 1 is ready")
+                .contains("clients  127.0.0.1:" + node.clientPort())
+                .contains("raft     127.0.0.1:")
+                .contains(dir.toString())
+                .contains("fsync: each")
+                .doesNotContain(" WARN ")
+                .doesNotContain("Exception");
+    }
+
+    private void assertSecondStartIsRefused(NodeUnderTest first) {
+        WalrusJar.Result second = startOn(dir, "--client-port", "0", "--raft-port", "0");
+        assertOneClearLine(second, 1);
+        assertThat(second.err()).contains("pid " + first.pid());
+    }
+
     @Test
-    void aSecondStartOnTheSameDirectoryIsRefusedAndNamesTheFirst() {
-        try (var node = NodeUnderTest.start(dir)) {
-            WalrusJar.Result second = startOn(dir, "--client-port", "0", "--raft-port", "0");
-            assertOneClearLine(second, 1);
-            assertThat(second.err()).contains("pid " + node.pid());
-        }
+    void verifyingAMissingLogIsAUsageError() {
+        WalrusJar.Result noLog =
+                LoadedJar.runNodeCommand("wal", "verify", dir.resolve("nothing").toString());
+        assertThat(noLog.exitCode()).isEqualTo(2);
+        assertThat(noLog.err()).doesNotContain("Exception");
     }
 
     @Test
@@ -124,21 +134,6 @@ class NodeJarTest {
                 .contains("\"dataDir\" : \"from-flag\"")
                 .contains("\"segmentEntriesMax\" : 6")
                 .contains("\"monitorMillis\" : 77");
-    }
-
-    @Test
-    void theLogOfAStoppedNodeIsVerifiedFromTheCommandLine() throws IOException {
-        try (var node = NodeUnderTest.start(dir);
-                var wire = new Wire(node.clientPort())) {
-            wire.ask("REGISTER events");
-            wire.ask("PUT events hello");
-            node.terminate();
-        }
-        WalrusJar.Result fine = WalrusJar.run("wal", "verify", dir.resolve("log").toString());
-        assertThat(fine.exitCode()).as(fine.err()).isZero();
-        WalrusJar.Result noLog = WalrusJar.run("wal", "verify", dir.resolve("nothing").toString());
-        assertThat(noLog.exitCode()).isEqualTo(2);
-        assertThat(noLog.err()).doesNotContain("Exception");
     }
 
     private WalrusJar.Result startOn(Path data, String... more) {

@@ -16,6 +16,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.awaitility.core.ConditionTimeoutException;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,47 +25,55 @@ import org.junit.jupiter.api.io.TempDir;
 /** The prompt, driven through a pseudo terminal the way a person's fingers would. */
 class PromptTest {
 
+    private static NodeUnderTest node;
+
     @TempDir private Path dir;
+
+    @BeforeAll
+    static void startNode(@TempDir Path data) {
+        node = NodeUnderTest.start(data);
+    }
+
+    @AfterAll
+    static void stopNode() {
+        node.close();
+    }
 
     @Test
     void promptCompletesAndKeepsItsHistory() throws IOException {
         assumeTrue(
                 OS.LINUX.isCurrentOs() && Files.isExecutable(Path.of("/usr/bin/script")),
                 "SKIPPED LOUDLY: no /usr/bin/script here, so no pseudo terminal for the prompt");
-        try (var node = NodeUnderTest.start(dir.resolve("data"))) {
-            try (var terminal = new Terminal(dir, node.address())) {
-                terminal.waitForPrompt();
-                terminal.type("register things\n").waitForPrompt();
-                terminal.type("put things \"two words\"\n").waitForPrompt();
-                terminal.type("get things\n").waitFor("two words");
-                terminal.type("regi\t").waitFor("register");
-                terminal.type("more\n").waitForPrompt();
-                terminal.type("put nowhere x\n").waitFor("unknown topic");
-                terminal.type("help\n").waitFor("metrics");
-                terminal.type("exit\n").waitForEnd();
-            }
-            try (var again = new Terminal(dir, node.address())) {
-                again.waitForPrompt();
-                again.type("\u0010").waitFor("exit");
-                again.type("\u0010").waitFor("help");
-                again.type("\u0003").waitForPrompt();
-                again.type("\u0004").waitForEnd();
-            }
+        try (var terminal = new Terminal(dir, node.address())) {
+            terminal.waitForPrompt();
+            terminal.type("register things\n").waitForPrompt();
+            terminal.type("put things \"two words\"\n").waitForPrompt();
+            terminal.type("get things\n").waitFor("two words");
+            terminal.type("regi\t").waitFor("register");
+            terminal.type("more\n").waitForPrompt();
+            terminal.type("put nowhere x\n").waitFor("unknown topic");
+            terminal.type("help\n").waitFor("metrics");
+            terminal.type("exit\n").waitForEnd();
+        }
+        try (var again = new Terminal(dir, node.address())) {
+            again.waitForPrompt();
+            again.type("\u0010").waitFor("exit");
+            again.type("\u0010").waitFor("help");
+            again.type("\u0003").waitForPrompt();
+            again.type("\u0004").waitForEnd();
         }
     }
 
     @Test
     void withoutATerminalThePromptReadsLines() {
-        try (var node = NodeUnderTest.start(dir.resolve("data"))) {
-            WalrusJar.Result result =
-                    WalrusJar.run(
-                            "register a\nput a 'x y'\nget a\n".getBytes(StandardCharsets.UTF_8),
-                            Map.of("HOME", dir.toString()),
-                            "--addr",
-                            node.address());
-            assertThat(result.exitCode()).as(result.err()).isZero();
-            assertThat(result.out()).isEqualTo("x y\n");
-        }
+        WalrusJar.Result result =
+                WalrusJar.run(
+                        "register a\nput a 'x y'\nget a\n".getBytes(StandardCharsets.UTF_8),
+                        Map.of("HOME", dir.toString()),
+                        "--addr",
+                        node.address());
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        assertThat(result.out()).isEqualTo("x y\n");
     }
 
     /** The jar inside {@code script}, which gives it a terminal of its own. */

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashSet;
-import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -41,42 +39,33 @@ class ReadRulesTest {
         }
     }
 
-    /** Consumes, kills, starts again; returns the first entry after the restart. */
-    private int firstAfterKill(NodeUnderTest first, String topic, String... flags)
-            throws IOException {
+    private static void consume(NodeUnderTest node, String topic) throws IOException {
         for (int i = 0; i < CONSUMED; i++) {
-            assertThat(take(first, topic)).isEqualTo(i);
+            assertThat(take(node, topic)).isEqualTo(i);
         }
-        first.kill();
-        NodeUnderTest second = nodes.start(dir, flags);
-        int at = take(second, topic);
-        Set<Integer> rest = new HashSet<>();
-        rest.add(at);
-        for (int i = at + 1; i < ENTRIES; i++) {
-            rest.add(take(second, topic));
+    }
+
+    /** Consumes the remaining entries, and returns the first of them. */
+    private static int consumeTheRest(NodeUnderTest node, String topic) throws IOException {
+        int first = take(node, topic);
+        for (int i = first + 1; i < ENTRIES; i++) {
+            assertThat(take(node, topic)).as("none is skipped").isEqualTo(i);
         }
-        assertThat(rest).as("none is skipped").hasSize(ENTRIES - at);
-        second.kill();
-        return at;
+        return first;
     }
 
     @Test
     void atMostOnceIsTheDefaultAndReturnsNothingTwice() throws IOException {
         NodeUnderTest node = nodes.start(dir);
         fill(node, "orders");
-        assertThat(firstAfterKill(node, "orders")).isEqualTo(CONSUMED);
+        consume(node, "orders");
+        node.kill();
+
+        assertThat(consumeTheRest(nodes.start(dir), "orders")).isEqualTo(CONSUMED);
     }
 
     @Test
-    void atLeastOnceSkipsNothing() throws IOException {
-        String[] flags = {"--reads", "at-least-once"};
-        NodeUnderTest node = nodes.start(dir, flags);
-        fill(node, "orders");
-        assertThat(firstAfterKill(node, "orders", flags)).isBetween(0, CONSUMED);
-    }
-
-    @Test
-    void aTopicMayHaveARuleOfItsOwnAndKeepsItThroughARestart() throws IOException {
+    void atLeastOnceSkipsNothingWhileATopicKeepsItsOwnRule() throws IOException {
         NodeUnderTest node = nodes.start(dir, "--reads", "at-least-once");
         fill(node, "orders");
         try (var wire = new Wire(node.clientPort())) {
@@ -86,7 +75,15 @@ class ReadRulesTest {
             assertThat(wire.ask("READS nothing as-node")).startsWith("ERR NO_TOPIC ");
             assertThat(wire.ask("STATE orders")).contains("\"reads\":\"strictly-at-once\"");
         }
-        assertThat(firstAfterKill(node, "orders", "--reads", "at-least-once")).isEqualTo(CONSUMED);
+        fill(node, "events");
+        consume(node, "events");
+        consume(node, "orders");
+        node.kill();
+
+        NodeUnderTest second = nodes.start(dir, "--reads", "at-least-once");
+        assertThat(consumeTheRest(second, "events")).isBetween(0, CONSUMED);
+        assertThat(consumeTheRest(second, "orders")).isEqualTo(CONSUMED);
+        second.kill();
         NodeUnderTest third = nodes.start(dir);
         try (var wire = new Wire(third.clientPort())) {
             assertThat(wire.ask("STATE orders")).contains("\"reads\":\"strictly-at-once\"");
