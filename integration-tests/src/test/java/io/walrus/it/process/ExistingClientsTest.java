@@ -192,5 +192,21 @@ class ExistingClientsTest {
         assertThat(ask(3, "GET events")).isEqualTo("EMPTY");
         putAll(ENTRIES, ENTRIES + SEGMENT_ENTRIES);
         getAll(1, ENTRIES, ENTRIES + SEGMENT_ENTRIES);
+        requirePipelineAcrossRollovers(ENTRIES + SEGMENT_ENTRIES, 2 * ENTRIES);
+    }
+
+    private void requirePipelineAcrossRollovers(int from, int to) throws IOException {
+        try (var wire = new Wire(clientPorts.get(3))) {
+            for (int i = from; i < to; i++) {
+                wire.send("PUT events msg-" + i);
+            }
+            for (int i = from; i < to; i++) {
+                assertThat(wire.receive()).isEqualTo("OK");
+            }
+        }
+        json(1, "STATE events")
+                .get("sealed_segments")
+                .forEach(count -> assertThat(count.asInt()).isEqualTo(SEGMENT_ENTRIES));
+        getAll(2, from, to);
     }
 }

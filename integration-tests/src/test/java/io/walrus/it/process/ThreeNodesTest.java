@@ -9,10 +9,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,8 +19,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three processes, started one after the other with the flags that scripts use: one log, leadership
- * that rotates.
+ * Three processes, started one after the other with the flags that scripts use: one of them is
+ * killed while it has the only replica of a topic.
  */
 @Tag("slow")
 class ThreeNodesTest {
@@ -97,34 +95,6 @@ class ThreeNodesTest {
                 assertThat(wire.ask("GET " + topic)).isEqualTo("OK " + i);
             }
         }
-    }
-
-    @Test
-    void leadershipRotatesAndEveryNodeServesEveryTopic() throws IOException {
-        assertThat(ask(nodes.get(1), "REGISTER events")).isEqualTo("OK");
-        await().atMost(PATIENCE).until(() -> ask(nodes.get(2), "STATE events").startsWith("{"));
-        putAll(nodes.get(2), "events", 0, 95);
-
-        JsonNode state = JSON.readTree(ask(nodes.get(0), "STATE events"));
-        Set<Integer> leaders = new HashSet<>();
-        state.get("segment_leaders").forEach(leader -> leaders.add(leader.asInt()));
-        assertThat(leaders).containsExactlyInAnyOrder(1, 2, 3);
-        state.get("sealed_segments").forEach(count -> assertThat(count.asInt()).isEqualTo(10));
-        int leader = state.get("leader_node").asInt();
-        getAll(nodes.get(leader % 3), "events", 0, 50);
-
-        nodes.forEach(NodeUnderTest::terminate);
-        for (int id = 1; id <= 3; id++) {
-            int again = id;
-            nodes.set(again - 1, restartedQuietly(again));
-        }
-        for (NodeUnderTest node : nodes) {
-            node.awaitReady();
-        }
-        getAll(nodes.get(1), "events", 50, 95);
-        putAll(nodes.get(0), "events", 95, 130);
-        getAll(nodes.get(2), "events", 95, 130);
-        assertThat(ask(nodes.get(2), "GET events")).isEqualTo("EMPTY");
     }
 
     private NodeUnderTest restartedQuietly(int id) {
