@@ -30,6 +30,7 @@ import org.junit.jupiter.api.condition.OS;
 class UserProjectTest {
 
     private static final long MINUTES_MAX = 8;
+    private static final String JVM_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
 
     private static final Path ROOT =
             Path.of(System.getProperty("walrus.root", "..")).toAbsolutePath().normalize();
@@ -138,6 +139,7 @@ class UserProjectTest {
                                 "--batch-mode",
                                 "--no-transfer-progress",
                                 "--offline",
+                                "-DargLine=" + JVM_OPTIONS,
                                 "-Daether.offline.protocols=file",
                                 "-Dmaven.repo.local=" + REPOSITORY)
                         .directory(PROJECT.toFile())
@@ -145,7 +147,7 @@ class UserProjectTest {
                         .redirectOutput(log.toFile());
         builder.command().addAll(List.of(arguments));
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        builder.environment().put("MAVEN_OPTS", "-XX:TieredStopAtLevel=1");
+        builder.environment().put("MAVEN_OPTS", JVM_OPTIONS);
         Process maven = builder.start();
         try {
             boolean ended = maven.waitFor(MINUTES_MAX, TimeUnit.MINUTES);

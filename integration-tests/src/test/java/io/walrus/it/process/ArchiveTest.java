@@ -74,8 +74,10 @@ class ArchiveTest {
         try (NodeUnderTest node = NodeUnderTest.of(start(Map.of(), command))) {
             node.awaitReady();
             String server = "--addr=" + node.address();
-            assertThat(walrus(server, "register", "orders").exitCode()).isZero();
-            assertThat(walrus(server, "put", "orders", "two eggs").exitCode()).isZero();
+            try (var wire = new Wire(node.clientPort())) {
+                assertThat(wire.ask("REGISTER orders")).isEqualTo("OK");
+                assertThat(wire.ask("PUT orders two eggs")).isEqualTo("OK");
+            }
             assertThat(walrus(server, "get", "orders").out()).isEqualTo("two eggs\n");
         }
     }

@@ -32,6 +32,7 @@ class LauncherTest {
     private static final Path BUSYBOX = Path.of("/usr/bin/busybox");
 
     @TempDir private Path cache;
+    private Path jdk = Path.of(System.getProperty("java.home"));
 
     @Test
     void theFirstCommandMakesAnArchiveThatLaterOnesUse() throws IOException {
@@ -101,15 +102,7 @@ class LauncherTest {
         Path script =
                 Files.copy(WalrusJar.path().resolveSibling("walrus"), installed.resolve("walrus"));
         Path jar = Files.createFile(installed.resolve("walrus.jar"));
-        // The script is under test here, so the JVM only has to leave an archive behind.
-        Path java =
-                Files.writeString(
-                        installed.resolve("java"),
-                        """
-                #!/bin/sh
-                for word; do case $word in -XX:ArchiveClassesAtExit=*) : >"${word#*=}" ;; esac; done
-                """);
-        Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
+        writeJavaStub(installed);
         var builder = new ProcessBuilder(BUSYBOX.toString(), "sh", script.toString(), "--version");
         builder.environment().clear();
         builder.environment()
@@ -193,7 +186,9 @@ class LauncherTest {
 
     @Test
     @Tag("slow")
-    void leftoversOfAnInterruptedArchiveAreRemoved() throws IOException {
+    void leftoversOfAnInterruptedArchiveAreRemoved(@TempDir Path home) throws IOException {
+        writeJavaStub(Files.createDirectory(home.resolve("bin")));
+        jdk = home;
         walrus("--version");
         awaitOneArchive();
         Path archive = cache.resolve("walrus").resolve(cached().get(0));
@@ -208,6 +203,18 @@ class LauncherTest {
         Awaitility.await()
                 .atMost(Duration.ofSeconds(60))
                 .until(() -> Set.copyOf(cached()).equals(Set.of(name(archive), "3.jsa")));
+    }
+
+    /** Where only the script is under test, the JVM just has to leave an archive behind. */
+    private static void writeJavaStub(Path dir) throws IOException {
+        Path java =
+                Files.writeString(
+                        dir.resolve("java"),
+                        """
+                #!/bin/sh
+                for word; do case $word in -XX:ArchiveClassesAtExit=*) : >"${word#*=}" ;; esac; done
+                """);
+        Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
     }
 
     private void leave(String name, Duration ago) throws IOException {
@@ -235,7 +242,7 @@ class LauncherTest {
         command.addAll(List.of(args));
         var builder = new ProcessBuilder(command);
         builder.environment().put("XDG_CACHE_HOME", cache.toString());
-        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        builder.environment().put("JAVA_HOME", jdk.toString());
         return WalrusJar.await(builder.start(), new byte[0]);
     }
 

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,15 @@ class NodeArchiveTest {
             "io.walrus.node.WalrusNode source: shared objects file";
 
     @TempDir Path dir;
+
+    /**
+     * Replaces the command with which the launcher waits ten seconds before it creates the archive.
+     */
+    @BeforeEach
+    void skipTheDelay() throws IOException {
+        Path command = Files.createDirectory(dir.resolve("bin")).resolve("sleep");
+        assertThat(Files.writeString(command, "#!/bin/sh\n").toFile().setExecutable(true)).isTrue();
+    }
 
     @Test
     void laterStartsUseTheArchiveUnlessTheUserChoosesOtherwise() throws Exception {
@@ -62,7 +72,8 @@ class NodeArchiveTest {
                         "--raft-port=0",
                         "--warm-up=0");
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        builder.environment().put("JDK_JAVA_OPTIONS", jvmOptions);
+        builder.environment().put("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1 " + jvmOptions);
+        builder.environment().put("PATH", dir.resolve("bin") + ":" + System.getenv("PATH"));
         builder.environment().put("XDG_CACHE_HOME", dir.toString());
         Files.createDirectories(dir.resolve("walrus"));
         return builder.redirectErrorStream(true)

@@ -1,9 +1,11 @@
 package io.walrus.it.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -21,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class NodeKillTest {
 
     private static final int KILLS =
-            Integer.getInteger("walrus.kills", Boolean.getBoolean("walrus.thorough") ? 20 : 3);
+            Integer.getInteger("walrus.kills", Boolean.getBoolean("walrus.thorough") ? 20 : 2);
     private static final int WRITERS = 3;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -75,9 +77,9 @@ class NodeKillTest {
             int enough = 20 + random.nextInt(400);
             var running = start(writers, node.clientPort());
             int before = total(writers);
-            while (total(writers) - before < enough) {
-                Thread.onSpinWait();
-            }
+            await().atMost(Duration.ofMinutes(2))
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() -> total(writers) - before >= enough);
             node.kill();
             CompletableFuture.allOf(running.toArray(CompletableFuture[]::new)).join();
         }

@@ -3,10 +3,14 @@ package io.walrus.it.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,11 +19,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("exhaustive")
 class OrderServiceTest {
 
-    private static final String SOURCE =
-            "integration-tests/src/test/java/io/walrus/it/process/OrderService.java";
     private static final int ORDERS = 12;
 
     @TempDir private Path dir;
+
+    /** The service gets its class without the test resources, which would configure Logback. */
+    @BeforeEach
+    void copyTheService() throws IOException {
+        String name = OrderService.class.getName().replace('.', '/') + ".class";
+        Files.createDirectories(dir.resolve(name).getParent());
+        try (var in = OrderService.class.getResourceAsStream("/" + name)) {
+            Files.copy(in, dir.resolve(name));
+        }
+    }
 
     @Test
     void everyOrderIsPackedThoughTheProcessIsKilledHalfway() throws IOException {
@@ -34,17 +46,16 @@ class OrderServiceTest {
 
     /** Kills the service as soon as so many orders are packed. */
     private void run(int newOrders, Set<String> packed, int enough) throws IOException {
-        Path root = Path.of(System.getProperty("walrus.root", "..")).toAbsolutePath();
+        List<String> command = WalrusJar.java(ClassArchive.options(WalrusJar.path()));
+        command.addAll(
+                List.of(
+                        "-cp",
+                        WalrusJar.path() + File.pathSeparator + dir,
+                        OrderService.class.getName(),
+                        dir.resolve("shop").toString(),
+                        String.valueOf(newOrders)));
         Process service =
-                new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                // Most of its life it compiles and starts.
-                                "-XX:TieredStopAtLevel=1",
-                                "-cp",
-                                WalrusJar.path().toString(),
-                                root.resolve(SOURCE).normalize().toString(),
-                                dir.resolve("shop").toString(),
-                                String.valueOf(newOrders))
+                new ProcessBuilder(command)
                         .redirectError(dir.resolve("errors.txt").toFile())
                         .start();
         try (BufferedReader said = service.inputReader()) {

@@ -63,11 +63,13 @@ final class UnusableTempDirectoryTest {
     @Test
     void checkOfTheSettingsFindsIoUringAndLeavesNothingBehind(@TempDir Path dir) {
         String[] check = {"node", "--print-config", "--storage=io-uring", "--data-dir=" + dir};
-        assumeTrue(WalrusJar.run(check).exitCode() == 0, "io_uring is not available");
         // Netty ignores a path that is not a directory, and not even root can create a file here.
         var environment = Map.of("JAVA_TOOL_OPTIONS", "-Djava.io.tmpdir=/proc");
 
         WalrusJar.Result result = WalrusJar.run(new byte[0], environment, check);
+        assumeTrue(
+                result.exitCode() == 0 || WalrusJar.run(check).exitCode() == 0,
+                "io_uring is not available");
 
         assertThat(result.exitCode()).as(result.err()).isZero();
         assertThat(dir).isEmptyDirectory();

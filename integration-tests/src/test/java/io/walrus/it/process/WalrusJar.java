@@ -44,15 +44,21 @@ public final class WalrusJar {
     }
 
     static List<String> commandLine(Path jar, List<String> options, List<String> args) {
+        List<String> command = java(options);
+        command.add("-jar");
+        command.add(jar.toString());
+        command.addAll(args);
+        return Collections.unmodifiableList(command);
+    }
+
+    /** Returns the start of a JVM's command line, for the caller to complete. */
+    static List<String> java(List<String> options) {
         var command = new ArrayList<String>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.add("-Xmx256m");
         command.add(compilerOption());
         command.addAll(options);
-        command.add("-jar");
-        command.add(jar.toString());
-        command.addAll(args);
-        return Collections.unmodifiableList(command);
+        return command;
     }
 
     private static String compilerOption() {
