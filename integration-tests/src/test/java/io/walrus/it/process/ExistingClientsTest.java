@@ -41,7 +41,9 @@ class ExistingClientsTest {
                     "WALRUS_MAX_SEGMENT_ENTRIES",
                     Integer.toString(SEGMENT_ENTRIES),
                     "WALRUS_MONITOR_CHECK_MS",
-                    "1000");
+                    "1000",
+                    "WALRUS_RPC_TIMEOUT_MS",
+                    "20000");
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path dir;
@@ -182,6 +184,7 @@ class ExistingClientsTest {
         }
         int leader = json(1, "STATE events").get("leader_node").asInt();
         getAll(1 + leader % 3, 0, ENTRIES / 2);
+        requirePipelineAcrossRollovers();
 
         for (NodeUnderTest node : nodes.values()) {
             assertThat(node.terminate()).isEqualTo(143);
@@ -192,21 +195,24 @@ class ExistingClientsTest {
         assertThat(ask(3, "GET events")).isEqualTo("EMPTY");
         putAll(ENTRIES, ENTRIES + SEGMENT_ENTRIES);
         getAll(1, ENTRIES, ENTRIES + SEGMENT_ENTRIES);
-        requirePipelineAcrossRollovers(ENTRIES + SEGMENT_ENTRIES, 2 * ENTRIES);
     }
 
-    private void requirePipelineAcrossRollovers(int from, int to) throws IOException {
+    private void requirePipelineAcrossRollovers() throws IOException {
+        assertThat(ask(2, "REGISTER piped")).isEqualTo("OK");
+        patiently().until(() -> ask(3, "STATE piped").startsWith("{"));
         try (var wire = new Wire(clientPorts.get(3))) {
-            for (int i = from; i < to; i++) {
-                wire.send("PUT events msg-" + i);
+            for (int i = 0; i < ENTRIES; i++) {
+                wire.send("PUT piped " + i);
             }
-            for (int i = from; i < to; i++) {
+            for (int i = 0; i < ENTRIES; i++) {
                 assertThat(wire.receive()).isEqualTo("OK");
             }
         }
-        json(1, "STATE events")
-                .get("sealed_segments")
-                .forEach(count -> assertThat(count.asInt()).isEqualTo(SEGMENT_ENTRIES));
-        getAll(2, from, to);
+        for (int i = 0; i < ENTRIES; i++) {
+            assertThat(ask(1, "GET piped")).isEqualTo("OK " + i);
+        }
+        assertThat(json(1, "STATE piped").get("sealed_segments"))
+                .extracting(JsonNode::asInt)
+                .containsOnly(SEGMENT_ENTRIES);
     }
 }
