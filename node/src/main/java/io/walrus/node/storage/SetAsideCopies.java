@@ -59,13 +59,17 @@ public final class SetAsideCopies {
         this.reader = new SetAsideReader(log);
     }
 
-    /**
-     * Whether the cluster has written off any entries of a segment. Below feature level 9, such a
-     * segment is merely sealed as empty. Unlike a seal that has asked the replicas, that one
-     * records no size.
-     */
+    /** Whether the cluster has written off any entries of a segment. */
     public static boolean isWrittenOff(SegmentMetadata known) {
-        return known.loss() != Loss.NONE || (known.isSealedEmpty() && known.size().isEmpty());
+        return known.loss() != Loss.NONE || isCountedAsEmpty(known);
+    }
+
+    /**
+     * Below feature level 9, a lost segment is merely sealed as empty. Unlike a seal that has asked
+     * the replicas, that one records no size.
+     */
+    public static boolean isCountedAsEmpty(SegmentMetadata known) {
+        return known.isSealedEmpty() && known.size().isEmpty();
     }
 
     /** Whether this copy is set aside, so that it must stay as it is. */

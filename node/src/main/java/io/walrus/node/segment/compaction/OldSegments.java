@@ -8,6 +8,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.compaction.CompactionPlan.Facts;
 import io.walrus.node.segment.retention.RetentionPlan;
 import io.walrus.node.storage.write.SegmentLimits;
+import io.walrus.node.storage.SetAsideCopies;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -140,7 +141,7 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
      * they have returned. They would otherwise delete the entries that they have set aside.
      */
     public static boolean mayHaveUncountedEntries(SegmentMetadata segment) {
-        return segment.isSealedEmpty() && segment.size().isEmpty();
+        return SetAsideCopies.isCountedAsEmpty(segment);
     }
 
     /**
