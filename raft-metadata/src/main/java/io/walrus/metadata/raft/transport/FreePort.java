@@ -20,7 +20,7 @@ public final class FreePort {
     static final int LAST = 32_767;
 
     private static final int PORTS = LAST - FIRST + 1;
-    private static final int PARTS = 4;
+    private static final int PARTS = 8;
 
     /** A port is not bound at once, so it is given out again only after all the others. */
     private static final AtomicInteger NEXT = new AtomicInteger(firstIndex());
