@@ -23,11 +23,13 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The client for threads that wait, and for libraries of Reactive Streams. */
+@Tag("jdk")
 class BlockingAndReactiveClientTest {
 
     private final Vertx vertx = Vertx.vertx();

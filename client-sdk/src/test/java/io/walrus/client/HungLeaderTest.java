@@ -16,9 +16,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Node 2 leads and takes an append without a word; node 1 knows how the cluster goes on. */
+@Tag("slow")
 class HungLeaderTest {
 
     /** Longer than any test waits: nothing here is mended by a request's time-out. */

@@ -17,9 +17,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The blocking client on virtual threads, where the JVM has them (21). */
+@Tag("jdk")
 class VirtualThreadsTest {
 
     /** More than the JVM would ever start carriers for threads that cannot let go of theirs. */

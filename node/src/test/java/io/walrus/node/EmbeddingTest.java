@@ -25,12 +25,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A node inside an application: deployed by name, used without a connection, gone without a trace.
  */
+@Tag("slow")
 class EmbeddingTest {
 
     @TempDir private Path dir;

@@ -25,11 +25,13 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An embedded node leaves nothing in the process that hosts it. */
+@Tag("slow")
 class HostProcessTest {
 
     @TempDir private Path dir;

@@ -19,10 +19,12 @@ import java.util.ArrayList;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restarts, rollovers and embedding of a node. */
+@Tag("slow")
 class NodeLifeTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -13,10 +13,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Users, ACLs and quotas stay in force whatever happens to the nodes. */
+@Tag("slow")
 final class PolicySurvivalTest {
     @Test
     void policySurvivesAFailoverASnapshotAndARecovery(@TempDir Path dir) throws IOException {

@@ -18,10 +18,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** However a Vert.x application ends its node, the node hands over its topics first. */
+@Tag("slow")
 final class UndeployTest {
 
     private static final int TOPICS = 6;

@@ -22,6 +22,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import org.junit.platform.commons.support.ReflectionSupport;
  * against a node without topics. A block must print exactly the lines that its {@code // prints}
  * comments announce. A complete program is compiled with its own imports only.
  */
+@Tag("slow")
 class VertxPageTest {
 
     private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));

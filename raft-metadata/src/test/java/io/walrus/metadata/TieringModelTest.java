@@ -22,9 +22,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Applies random and delayed commands, and follows each key from its upload to its deletion. */
+@Tag("slow")
 final class TieringModelTest {
     private static final int STEPS = 20_000;
 

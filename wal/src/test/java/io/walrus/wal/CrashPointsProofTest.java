@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>Under one policy all backends make nearly the same calls, so the quick build gives each call
  * to one backend in turn.
  */
-@Tag("exhaustive")
+@Tag("slow")
 final class CrashPointsProofTest {
 
     private static final int CALLS_MAX = 2_000;

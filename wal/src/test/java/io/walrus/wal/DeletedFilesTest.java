@@ -19,11 +19,14 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Deleted files are released at once, without a garbage collection and without harm to readers. */
+@Tag("slow")
+@Tag("jdk")
 final class DeletedFilesTest {
 
     private static final String TOPIC = "events";

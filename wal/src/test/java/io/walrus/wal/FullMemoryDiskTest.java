@@ -39,8 +39,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A full tmpfs, which {@code /tmp} often is. It has no room for a hole that is read through a
  * mapping, and ends the process with SIGBUS.
  */
-@Tag("root")
 @EnabledOnOs(OS.LINUX)
+@Tag("slow")
 final class FullMemoryDiskTest {
 
     private static final int DISK_MEGABYTES = 24;

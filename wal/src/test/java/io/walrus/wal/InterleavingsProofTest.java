@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
  * Every model that Lincheck checks, in one class and so in one process: before its first check
  * there it rewrites the JDK's classes, which takes longer than the check.
  */
-@Tag("slow")
+@Tag("scale")
 final class InterleavingsProofTest {
 
     @Test

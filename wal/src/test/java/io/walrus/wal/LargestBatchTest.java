@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A batch as large as one may be, on a real disk, in a heap that is no larger. */
-@Tag("slow")
+@Tag("scale")
 final class LargestBatchTest {
 
     private static final int LARGEST = 1_024;

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * A small log of several streams, written by the engine, then cut at every byte and flipped in
  * every bit: what is whole is kept, what is lost is told, nothing wrong is ever read.
  */
-@Tag("exhaustive")
+@Tag("slow")
 final class LogSurgeryProofTest {
 
     private static final Path DIR = Path.of("/log").toAbsolutePath();

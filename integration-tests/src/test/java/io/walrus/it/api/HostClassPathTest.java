@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Walrus in an application that has its own logging, or other versions of our libraries. */
+@Tag("slow")
 class HostClassPathTest {
 
     private static final Path TARGET =
@@ -101,7 +102,6 @@ class HostClassPathTest {
     }
 
     @Test
-    @Tag("slow")
     void oldMicrometerFailsTheStartWithAdvice() throws Exception {
         assertThat(application(with("micrometer-registry-prometheus-1.12.13"), "deploy"))
                 .singleElement()
@@ -111,7 +111,6 @@ class HostClassPathTest {
     }
 
     @Test
-    @Tag("slow")
     void nodeRestartsOnTheOldestVertxAndOnProtobuf4WithoutALoggingBackend() throws Exception {
         assertThat(application(with("vertx-core-5.0.0", "protobuf-java-4.33.1"), "restart"))
                 .containsExactly("restart: two eggs");

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.condition.OS;
  * {@code mvn install} fills the usual one.
  */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
+@Tag("slow")
 class UserProjectTest {
 
     private static final long MINUTES_MAX = 8;
@@ -107,7 +108,6 @@ class UserProjectTest {
     }
 
     @Test
-    @Tag("slow")
     void embeddedKafkaPortWorksBesideAnotherVersionOfKafkaClients() throws Exception {
         build("-Pkafka", "test");
         assertThat(TARGET.resolve("user-project.log"))

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Who looks into a failed test finds more than its message. */
-@Tag("slow")
+@Tag("faults")
 class FaultyClusterFilesTest {
 
     @TempDir private Path dir;

@@ -25,8 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The leader of the metadata on a disk that fills or hangs: the others continue without it, it goes
  * on answering, and it recovers when there is space. Needs root for a disk of its own.
  */
-@Tag("exhaustive")
-@Tag("slow")
+@Tag("faults")
 class FullDiskTest {
 
     private static final Duration WAIT = Duration.ofSeconds(90);

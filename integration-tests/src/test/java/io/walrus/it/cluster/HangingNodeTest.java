@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that hangs holds up who needs it, and nobody else. */
-@Tag("slow")
+@Tag("faults")
 class HangingNodeTest {
 
     private static final Duration WAIT = Duration.ofMinutes(1);

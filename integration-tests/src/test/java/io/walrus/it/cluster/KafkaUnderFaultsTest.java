@@ -23,8 +23,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills leaders and wipes a disk under a {@link KafkaLoad}. */
-@Tag("exhaustive")
-@Tag("slow")
+@Tag("faults")
 class KafkaUnderFaultsTest {
     private static final int NODES = 3;
     private static final int SEGMENT_ENTRIES = 100;

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
  * again, {@code -Dwalrus.mix.faults=KILL,PAUSE} for some of the faults. A run that fails keeps its
  * directories, logs, thread dumps and history.
  */
-@Tag("slow")
+@Tag("faults")
 class RandomFaultsTest {
 
     private static final int KEYS = 20;

@@ -30,8 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The failing node also coordinates a group that is ordered by key. No worker may get an entry
  * before the earlier entries of its key are done.
  */
-@Tag("exhaustive")
-@Tag("slow")
+@Tag("faults")
 class StoredOnceUnderFaultsTest {
 
     private static final Duration WAIT = Duration.ofSeconds(90);

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Shared files with direct I/O, on a file system that fills up and loses power. */
-@Tag("root")
+@Tag("slow")
 final class DirectIoOnRealDiskTest {
     private static final int TOPICS = 200;
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Full, read-only and missing devices, on real file systems. */
-@Tag("root")
+@Tag("slow")
 final class DiskFailureTest {
 
     private static final String TOPIC = "topic-0";
@@ -92,7 +92,6 @@ final class DiskFailureTest {
     /** A thin-provisioned device runs out: the first force fails, the next one says fine. */
     @ParameterizedTest
     @ValueSource(strings = {"MAPPED", "FILE_CHANNEL", "IO_URING"})
-    @Tag("slow")
     void aFailedForceOfTheDeviceIsFinalAndNoAckIsLost(String backend, @TempDir Path work)
             throws Exception {
         ChildJvm.requireBackend(backend);

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The power goes under a real file system: twice a case, with {@code -Psoak} twenty times. */
-@Tag("root")
+@Tag("slow")
 final class PowerCutTest {
 
     private static final int CUTS = Integer.getInteger("walrus.powercuts", 2);

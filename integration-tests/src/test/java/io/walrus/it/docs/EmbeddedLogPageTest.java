@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compiles and runs the program on the embedded log's page. */
+@Tag("slow")
 class EmbeddedLogPageTest {
 
     private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));

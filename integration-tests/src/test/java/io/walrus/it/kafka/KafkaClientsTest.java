@@ -36,10 +36,13 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real Kafka clients and Walrus's own client share three nodes whose segments roll over often. */
+@Tag("slow")
+@Tag("jdk")
 class KafkaClientsTest {
     private static final int NODES = 3;
     private static final int SEGMENT_ENTRIES = 20;

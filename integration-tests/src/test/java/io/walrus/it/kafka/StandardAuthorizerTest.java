@@ -38,10 +38,12 @@ import org.apache.kafka.metadata.authorizer.StandardAcl;
 import org.apache.kafka.metadata.authorizer.StandardAuthorizer;
 import org.apache.kafka.server.authorizer.Action;
 import org.apache.kafka.server.authorizer.AuthorizationResult;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the decisions for random sets of ACLs with those of Kafka's own authorizer. */
+@Tag("slow")
 class StandardAuthorizerTest {
     private static final int SEEDS = 300;
     private static final List<String> HOSTS = List.of("127.0.0.1", "127.0.0.2");

@@ -32,7 +32,6 @@ import software.amazon.awssdk.services.s3.S3Client;
 
 /** The runnable jar keeps history and backups in a real SeaweedFS, which is killed midway. */
 @Tag("slow")
-@Tag(SeaweedFs.TAG)
 class BucketJarTest {
     @RegisterExtension static final SeaweedFs SERVER = new SeaweedFs();
 

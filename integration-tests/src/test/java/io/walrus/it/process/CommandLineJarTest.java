@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands through the real jar, against a real node. */
+@Tag("slow")
 class CommandLineJarTest {
 
     @TempDir private static Path dir;
@@ -83,7 +84,6 @@ class CommandLineJarTest {
     }
 
     @Test
-    @Tag("slow")
     void linesMayEndAsWindowsWritesThem() {
         walrus("register", "windows");
         WalrusJar.Result put = walrus("one\r\ntwo\r\n".getBytes(UTF_8), "put", "windows", "-");
@@ -92,7 +92,6 @@ class CommandLineJarTest {
     }
 
     @Test
-    @Tag("slow")
     void linesOfAFileArePipelined() throws IOException {
         walrus("register", "file");
         var text = new StringBuilder();
@@ -108,7 +107,6 @@ class CommandLineJarTest {
     }
 
     @Test
-    @Tag("slow")
     void stateMetricsAndFetchPrintWhatTheServerSaid() throws IOException {
         walrus("register", "seen");
         walrus("put", "seen", "x");
@@ -120,7 +118,6 @@ class CommandLineJarTest {
     }
 
     @Test
-    @Tag("slow")
     void topicsAreCreatedListedAndDescribed() {
         assertThat(walrus("topic", "create", "made.a", "made.b").exitCode()).isZero();
         assertThat(walrus("topic", "list").out()).containsPattern("(?m)^made\\.a +1 +1 +0 +1 +0$");
@@ -140,7 +137,6 @@ class CommandLineJarTest {
     }
 
     @Test
-    @Tag("slow")
     void aLoadOnARealNodeKeepsWhatItWasPromised() {
         WalrusJar.Result bench =
                 walrus("bench", "put", "load", "--count", "3000", "--in-flight", "20", "--verify");

@@ -6,10 +6,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code walrus dev}: three nodes in one process and a prompt, as a newcomer starts it. */
+@Tag("slow")
 class DevJarTest {
 
     @TempDir private Path dir;

@@ -26,6 +26,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The script beside the jar: the same command line, sooner. */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
+@Tag("slow")
+@Tag("jdk")
 class LauncherTest {
 
     private static final Path STRACE = Path.of("/usr/bin/strace");
@@ -51,7 +53,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("slow")
     void archiveIsMadeWithoutAConnection() throws IOException {
         assumeTrue(Files.isExecutable(STRACE), "needs strace");
         Path trace = cache.resolve("trace");
@@ -185,7 +186,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("slow")
     void leftoversOfAnInterruptedArchiveAreRemoved(@TempDir Path home) throws IOException {
         writeJavaStub(Files.createDirectory(home.resolve("bin")));
         jdk = home;

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code java -jar walrus.jar node}, as a newcomer and as a script start it. */
+@Tag("slow")
 class NodeJarTest {
 
     @TempDir private Path dir;
@@ -62,7 +63,6 @@ class NodeJarTest {
     }
 
     @Test
-    @Tag("slow")
     void aPortInUseIsOneClearLine() throws IOException {
         try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String port = Integer.toString(taken.getLocalPort());
@@ -84,7 +84,6 @@ class NodeJarTest {
     }
 
     @Test
-    @Tag("slow")
     void unknownFlagsAndBadNumbersAreOneClearLine() {
         WalrusJar.Result flag = startOn(dir, "--clientport", "1");
         assertThat(flag.exitCode()).isEqualTo(2);

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * The nodes of one test, which end with it. After a test that fails, each leaves in its directory
  * what it said and what its threads did; a temporary directory has to be kept for that, too.
  */
+@Tag("slow")
 public final class NodesUnderTest implements AfterEachCallback {
 
     private record Life(Path dataDir, NodeUnderTest node) {}

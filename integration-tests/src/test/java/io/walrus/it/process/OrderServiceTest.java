@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The durable event bus loses no message when its process is killed. */
-@Tag("exhaustive")
+@Tag("slow")
 class OrderServiceTest {
 
     private static final int ORDERS = 12;

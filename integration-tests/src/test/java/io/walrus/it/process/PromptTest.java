@@ -18,11 +18,13 @@ import java.util.Map;
 import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The prompt, driven through a pseudo terminal the way a person's fingers would. */
+@Tag("slow")
 class PromptTest {
 
     private static NodeUnderTest node;

@@ -13,9 +13,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Scripts find each command and option of a released version. */
+@Tag("slow")
 class ReleasedCommandsTest {
 
     /** The script for shells is made from what the command line accepts, all of it at once. */

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
  * never return. The rest of the day is {@linkplain Timeline#skipTo skipped}, because its heartbeats
  * alone would take minutes to simulate.
  */
-@Tag("slow")
+@Tag("scale")
 final class AgingSimulationTest {
 
     /** Has no retention, so only merging limits its segments. */

@@ -5,41 +5,31 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs simulated clusters. {@code -Dwalrus.seeds=N} sets their number and {@code
- * -Dwalrus.firstSeed=N} the first one; {@code -Dwalrus.seed=N} repeats one run and prints its
- * trace. {@code -Dwalrus.tiered=true} skips the seeds without tiered topics.
+ * Runs a simulated cluster for each of the {@link Seeds}. {@code -Dwalrus.tiered=true} skips those
+ * without tiered topics.
  */
 final class ClusterSimulationTest {
 
     private static final int DEFAULT_SEEDS = 12;
-    private static final int SEEDS =
-            Integer.getInteger(
-                    "walrus.seeds", Boolean.getBoolean("walrus.thorough") ? 10_000 : DEFAULT_SEEDS);
     private static final boolean ONLY_TIERED = Boolean.getBoolean("walrus.tiered");
     private static final int REPORTED_MAX = 20;
 
     @Test
+    @Tag("seeds")
     void everyRunKeepsItsPromisesAndRecovers() {
-        Long only = Long.getLong("walrus.seed");
-        long first = Long.getLong("walrus.firstSeed", 0);
         LongStream seeds =
-                only == null
-                        ? LongStream.range(first, first + SEEDS)
-                                .filter(seed -> !ONLY_TIERED || Simulation.isTiered(seed))
-                                .parallel()
-                        : LongStream.of(only);
-        Optional<Consumer<String>> trace =
-                only == null ? Optional.empty() : Optional.of(System.out::println);
+                Seeds.of(DEFAULT_SEEDS)
+                        .filter(seed -> !ONLY_TIERED || Simulation.isTiered(seed))
+                        .parallel();
 
         List<Simulation.Result> results =
                 ProductionLog.diverted(
-                        () -> seeds.mapToObj(seed -> Simulation.run(seed, trace)).toList());
+                        () -> seeds.mapToObj(seed -> Simulation.run(seed, Seeds.trace())).toList());
 
         List<String> failed =
                 results.stream()
@@ -68,6 +58,7 @@ final class ClusterSimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void seedDeterminesTheWholeRun() {
         List<String> first = traceOf(10);
 

@@ -17,11 +17,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * prescribes. The final log must consist of exactly the acknowledged batches, with each conditional
  * one at its expected offset.
  */
+@Tag("seeds")
 final class ConditionSimulationTest {
 
     /** A storage worker writes a record with this key, and the next appends queue up meanwhile. */
@@ -58,13 +59,13 @@ final class ConditionSimulationTest {
     private long batches;
 
     static LongStream seeds() {
-        return LongStream.rangeClosed(1, Long.getLong("walrus.seeds", 6));
+        return Seeds.of(6);
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
     void logHoldsExactlyTheWinners(long seed) {
-        var time = new Timeline(seed, Optional.empty());
+        var time = new Timeline(seed, Seeds.trace());
         ProductionLog.diverted(
                 () -> {
                     ProductionLog.follow(time);

@@ -10,8 +10,8 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.FsyncPolicy;
 import java.util.Collections;
-import java.util.Optional;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Clients move one busy named cursor forward during random faults. Under every fsync policy, no
  * read may be behind a position that was acknowledged or read before it began.
  */
+@Tag("seeds")
 class CursorSimulationTest {
 
     private static final String TOPIC = "orders";
@@ -29,13 +30,13 @@ class CursorSimulationTest {
     private long confirmed;
 
     static LongStream seeds() {
-        return LongStream.rangeClosed(1, Long.getLong("walrus.seeds", 6));
+        return Seeds.of(6);
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
     void cursorNeverGoesBack(long seed) {
-        var time = new Timeline(seed, Optional.empty());
+        var time = new Timeline(seed, Seeds.trace());
         ProductionLog.diverted(
                 () -> {
                     ProductionLog.follow(time);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A topic that is compacted again and again accumulates nothing but its live keys. */
-@Tag("slow")
+@Tag("scale")
 final class LongCompactionSimulationTest {
 
     private static final String TOPIC = Script.TOPIC;

@@ -3,9 +3,8 @@ package io.walrus.it.simulation;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.protocol.LossCommand;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -14,24 +13,17 @@ import org.junit.jupiter.params.provider.MethodSource;
  * command must bring the topics back into use, and {@link Jobs} and {@link TransactionsUnderLoss}
  * judge what the clients saw.
  */
+@Tag("seeds")
 final class LossSimulationTest {
-    private static final int SEEDS =
-            Integer.getInteger(
-                    "walrus.lossSeeds", Boolean.getBoolean("walrus.thorough") ? 2_000 : 20);
 
     static LongStream seeds() {
-        Long only = Long.getLong("walrus.seed");
-        return only == null ? LongStream.range(0, SEEDS) : LongStream.of(only);
+        return Seeds.of(7);
     }
 
     @ParameterizedTest(name = "-Dwalrus.seed={0}")
     @MethodSource("seeds")
     void offsetsStayAndOnlyWhatWasGivenUpIsSkipped(long seed) {
-        Optional<Consumer<String>> trace =
-                Long.getLong("walrus.seed") == null
-                        ? Optional.empty()
-                        : Optional.of(System.out::println);
-        var time = new Timeline(seed, trace);
+        var time = new Timeline(seed, Seeds.trace());
         Script.run(time, time.oneOf(List.of(3, 3, 5)), script -> run(time, script));
     }
 

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,7 +32,7 @@ final class OperatorSimulationTest {
      * These few reach every {@link Situation}. If a change to the nodes ends that, spare seeds
      * follow.
      */
-    private static final List<Integer> SAMPLE = List.of(3, 13, 14, 15);
+    private static final List<Long> SAMPLE = List.of(3L, 13L, 14L, 15L);
 
     private static final int SPARE_SEEDS = 20;
     private static final int SEEDS =
@@ -47,16 +48,18 @@ final class OperatorSimulationTest {
     private final Set<Situation> reached = EnumSet.noneOf(Situation.class);
 
     @Test
+    @Tag("seeds")
     void commandsDoWhatTheModelExpects() throws IOException {
         Long only = Long.getLong("walrus.seed");
         if (only != null) {
             run(only, STEPS);
             return;
         }
-        for (int seed : SAMPLE) {
+        for (long seed : SAMPLE) {
             run(seed, STEPS);
         }
-        for (int seed = 0; seed < SEEDS || (seed < SPARE_SEEDS && !hasReachedAll()); seed++) {
+        for (int n = 0; n < SEEDS || (n < SPARE_SEEDS && !hasReachedAll()); n++) {
+            long seed = Seeds.FIRST + n;
             if (!SAMPLE.contains(seed)) {
                 run(seed, STEPS);
             }
@@ -67,6 +70,7 @@ final class OperatorSimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void seedDeterminesTheRun() throws IOException {
         assertThat(run(0, STEPS / 3)).isEqualTo(run(0, STEPS / 3));
     }

@@ -47,7 +47,7 @@ final class RebalancingSimulationTest {
     private final Set<Map.Entry<Integer, StoredSegment>> everHeld = new HashSet<>();
 
     @Test
-    @Tag("slow")
+    @Tag("scale")
     void fiftyNodesEvenOutDespiteFaults() {
         run(
                 50,

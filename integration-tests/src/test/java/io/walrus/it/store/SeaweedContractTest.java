@@ -23,7 +23,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ListMultipartUploadsRequest;
 
 /** The contract, and what only a bucket does, against a real server. */
-@Tag(SeaweedFs.TAG)
+@Tag("slow")
 class SeaweedContractTest extends StoreContract {
     @RegisterExtension static final SeaweedFs SERVER = new SeaweedFs();
 

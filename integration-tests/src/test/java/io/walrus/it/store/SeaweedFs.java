@@ -34,13 +34,12 @@ import software.amazon.awssdk.services.s3.S3Client;
 
 /**
  * Runs a real SeaweedFS with one bucket, on loopback ports. Register it in a static field, and tag
- * the class {@value #TAG}.
+ * the class {@code slow}.
  *
  * <p>The class is skipped if {@code weed} is not on the PATH. With {@code -Dwalrus.weed=FILE}, it
  * is never skipped.
  */
 public final class SeaweedFs implements BeforeAllCallback, AfterAllCallback {
-    public static final String TAG = "seaweedfs";
     public static final String BUCKET = "history";
     public static final String KEY_ID = "madeupkeyid";
     public static final String SECRET = "madeupsecret";

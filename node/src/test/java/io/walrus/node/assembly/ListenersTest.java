@@ -58,6 +58,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real nodes with an added listener, which advertises {@code localhost} instead of 127.0.0.1. */
+@Tag("slow")
 final class ListenersTest {
     private static final String PORTS = "outside client-port=0 kafka-port=0";
     private static final String OUTSIDE =
@@ -77,7 +78,6 @@ final class ListenersTest {
     }
 
     @Test
-    @Tag("slow")
     void clientsLearnOnlyTheAddressesOfTheirListener() throws IOException {
         WalrusNode first = start(1, OUTSIDE);
         WalrusNode second = start(2, OUTSIDE);

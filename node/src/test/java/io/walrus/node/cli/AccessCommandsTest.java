@@ -17,10 +17,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands for users, ACLs and quotas, against a real node. */
+@Tag("slow")
 class AccessCommandsTest {
     private static final NewToken ROOT = NewToken.of("root", List.of(), List.of(), List.of("*"));
     private static final NewToken READER =

@@ -19,11 +19,13 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Records and topic offsets on the command line, against a real node. */
+@Tag("slow")
 class CommandLineRecordsTest {
 
     private static final Instant TIME = Instant.parse("2026-03-01T12:30:00Z");

@@ -9,10 +9,12 @@ import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code walrus node set-aside} against real nodes. */
+@Tag("slow")
 final class SetAsideCommandTest {
     private static final Duration WAIT = Duration.ofSeconds(90);
 

@@ -9,10 +9,12 @@ import io.walrus.text.ByteSize;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compaction as the command line turns it on and shows it. */
+@Tag("slow")
 final class TopicConfigCommandTest {
 
     @TempDir private Path dir;

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients of a real node report to a Prometheus registry, and work without Micrometer. */
+@Tag("slow")
 class ClientMetricsTest {
 
     private static final Buffer EGGS = Buffer.buffer("eggs");
@@ -205,7 +206,6 @@ class ClientMetricsTest {
     }
 
     @Test
-    @Tag("slow")
     void clientAndNodeWorkWithoutMicrometerOnTheClassPath(@TempDir Path dir) throws Exception {
         String classPath =
                 Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))

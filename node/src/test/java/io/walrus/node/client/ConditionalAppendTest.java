@@ -27,10 +27,12 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Conditional appends of the Java clients and the command line, against three real nodes. */
+@Tag("slow")
 final class ConditionalAppendTest {
 
     private static final List<TopicRecord> ONE = List.of(TopicRecord.of("key", "value"));

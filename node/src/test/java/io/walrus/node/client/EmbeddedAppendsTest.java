@@ -27,12 +27,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The client of an embedded node resends its appends, and keeps the order of all calls. */
+@Tag("slow")
 class EmbeddedAppendsTest {
 
     private static final List<Buffer> NUMBERS =

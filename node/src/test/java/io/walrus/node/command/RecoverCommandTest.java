@@ -27,10 +27,12 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code walrus node recover} makes a cluster of one out of a surviving directory. */
+@Tag("slow")
 class RecoverCommandTest {
     private static final String NO_TERMINAL = "";
 

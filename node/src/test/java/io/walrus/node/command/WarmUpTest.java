@@ -21,11 +21,13 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** The warm-up works on a scratch node and leaves nothing behind. */
+@Tag("slow")
 class WarmUpTest {
     @TempDir private Path dir;
 

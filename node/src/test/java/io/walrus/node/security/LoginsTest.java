@@ -56,6 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The Java client, the command line and Kafka's client log in to a real node. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("slow")
 final class LoginsTest {
     private static final long HOUR = 3_600_000;
     private static final int SHORT_MILLIS = 8_000;
@@ -144,7 +145,6 @@ final class LoginsTest {
     }
 
     @Test
-    @Tag("slow")
     void bothClientsOutliveTheirTokens() {
         var closed = new AtomicInteger();
         var metrics =
@@ -216,7 +216,6 @@ final class LoginsTest {
     }
 
     @Test
-    @Tag("slow")
     void idleConnectionsAreClosedWhenTheirLoginEnds() throws IOException {
         JsonObject claims = provider.claims("alice", System.currentTimeMillis() + HOUR);
         try (RawClient client = node.connect();

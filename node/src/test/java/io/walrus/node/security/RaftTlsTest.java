@@ -50,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** TLS on the Raft ports of real nodes, each of which is reached through a recording proxy. */
+@Tag("slow")
 final class RaftTlsTest {
     @TempDir private Path dir;
 
@@ -93,7 +94,6 @@ final class RaftTlsTest {
     }
 
     @Test
-    @Tag("slow")
     void rollingSwitchKeepsEveryWriteAndLeavesNoPlainText() {
         List<Integer> ids = List.of(1, 2, 3);
         ids.forEach(id -> start(id, "off", "node"));
@@ -149,7 +149,6 @@ final class RaftTlsTest {
     }
 
     @Test
-    @Tag("slow")
     void wrongCertificateIsRefusedUntilItsFilesAreReplaced() throws IOException {
         pem.selfSigned("other");
         start(1, "required", "node");
@@ -165,7 +164,6 @@ final class RaftTlsTest {
     }
 
     @Test
-    @Tag("slow")
     void optionalTlsFallsBackWhileTheCertificatesDiffer() throws IOException {
         pem.selfSigned("other");
         start(1, "optional", "node");
@@ -204,7 +202,6 @@ final class RaftTlsTest {
     }
 
     @Test
-    @Tag("slow")
     void clusterWithUsersRefusesNewAndReturningNodesWithoutTls() {
         Consumer<NodeOptions.Draft> secret = draft -> draft.clusterSecret = "secret";
         Consumer<NodeOptions.Draft> remote =
@@ -243,7 +240,6 @@ final class RaftTlsTest {
     }
 
     @Test
-    @Tag("slow")
     void rollingRenewalKeepsEveryWrite() throws IOException {
         pem.selfSigned("next");
         pem.joined("both", "node", "next");

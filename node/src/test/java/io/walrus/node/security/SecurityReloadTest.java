@@ -16,10 +16,12 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A real node whose certificate and tokens are replaced by files that it cannot use. */
+@Tag("slow")
 final class SecurityReloadTest {
 
     private static final NewToken ADMIN = NewToken.of("admin", List.of(), List.of(), List.of("*"));

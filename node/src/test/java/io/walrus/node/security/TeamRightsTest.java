@@ -44,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What a team with the ACLs of a producer and a consumer can do and see, on the client port and the
  * HTTP port.
  */
+@Tag("slow")
 final class TeamRightsTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final String PASSWORD = "zwölf: eggs";
@@ -226,7 +227,6 @@ final class TeamRightsTest {
     }
 
     @Test
-    @Tag("slow")
     void userSignsInToTheConsoleUntilThePasswordChanges() throws IOException {
         team("web");
         Policies.add(node.node(), Acl.allow("web", READ, TOPIC, "shop.orders"));

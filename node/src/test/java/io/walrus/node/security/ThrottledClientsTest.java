@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Real clients under a quota. At one byte per second, a pause lasts until the test raises it. */
+@Tag("slow")
 class ThrottledClientsTest {
     @RegisterExtension
     static final KafkaCluster CLUSTER =
@@ -63,7 +64,6 @@ class ThrottledClientsTest {
 
     /** A client's timeouts use real time, so this test has to outlast them. */
     @Test
-    @Tag("slow")
     void backlogOutlastsTheDefaultTimeoutsWhileAWorkerKeepsItsHold() throws Exception {
         await(client.register("backlog"));
         await(client.register("jobs"));

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** OIDC logins that end or are renewed while their user has a quota. */
+@Tag("slow")
 final class ThrottledLoginsTest {
     private static final long HOUR = 3_600_000;
     private static final Buffer LARGE = Buffer.buffer("x".repeat(100_000));
@@ -72,7 +73,6 @@ final class ThrottledLoginsTest {
     }
 
     @Test
-    @Tag("slow")
     void backlogThatOutlastsItsTokenLosesNothing() {
         var options =
                 new WalrusClientOptions()
@@ -92,7 +92,6 @@ final class ThrottledLoginsTest {
     }
 
     @Test
-    @Tag("slow")
     void delayedProduceOutlastsItsToken() throws IOException {
         try (var kafka = new RawKafkaClient(node.node().kafkaPort())) {
             assertThat(LoginsTest.logIn(kafka, provider.token("alice", HOUR)).errorCode()).isZero();

@@ -24,10 +24,13 @@ import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** TLS at the client port of real nodes, with real certificates. */
+@Tag("slow")
+@Tag("jdk")
 class TlsTest {
 
     @TempDir private Path dir;

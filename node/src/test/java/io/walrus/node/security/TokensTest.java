@@ -26,10 +26,12 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Access with tokens to real nodes. */
+@Tag("slow")
 class TokensTest {
 
     private static final NewToken READER =

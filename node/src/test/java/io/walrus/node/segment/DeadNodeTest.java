@@ -8,10 +8,12 @@ import io.walrus.node.ThreeNodes;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that is gone for good does not have to count as a member for ever. */
+@Tag("slow")
 class DeadNodeTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -11,10 +11,12 @@ import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
 import java.nio.file.Path;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Idle topics gain neither segments nor streams while their nodes stop, fail and return. */
+@Tag("slow")
 class IdleTopicsTest {
 
     private static final int TOPICS = FeatureLevel.MANY_TOPICS + 2;

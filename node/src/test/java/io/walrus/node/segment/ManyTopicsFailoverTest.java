@@ -11,10 +11,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Enough topics that recoveries and repairs send BULK over TCP. */
+@Tag("slow")
 final class ManyTopicsFailoverTest {
 
     private static final int TOPICS = Boolean.getBoolean("walrus.thorough") ? 1_000 : 100;

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  * Has Lincheck try the interleavings of each {@link Race}. Lincheck rewrites loaded classes,
  * including those of the JDK, so it runs in a separate JVM.
  */
-@Tag("slow")
+@Tag("scale")
 public final class RacesTest {
 
     private static final List<Class<?>> SUBJECTS =

@@ -17,9 +17,11 @@ import io.walrus.metadata.lease.LeaseVerdict;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 final class ClusterTest {
     @TempDir Path directory;
 

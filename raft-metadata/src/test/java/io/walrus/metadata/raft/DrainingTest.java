@@ -8,10 +8,12 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import java.nio.file.Path;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that said that it goes is given nothing, by nobody, whoever leads. */
+@Tag("slow")
 final class DrainingTest {
     @TempDir Path directory;
 

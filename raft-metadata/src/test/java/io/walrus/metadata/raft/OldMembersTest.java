@@ -15,10 +15,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members of two releases in one cluster: nobody gets a command that it does not understand. */
+@Tag("slow")
 final class OldMembersTest {
 
     /** One that the first release cannot read: a node with another name than its address. */

@@ -23,10 +23,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An application that uses JRaft itself keeps its own transport next to a member. */
+@Tag("slow")
 class OwnTransportTest {
 
     @TempDir private Path dir;

@@ -12,10 +12,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member that is started on an old copy of its directory never acts as the same store. */
+@Tag("slow")
 final class RestoredDirectoryTest {
     @TempDir Path directory;
     private Members members;

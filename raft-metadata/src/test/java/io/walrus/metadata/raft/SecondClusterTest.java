@@ -21,10 +21,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A first node that lost its directory, and is started as it was the first time: to found. */
+@Tag("slow")
 final class SecondClusterTest {
     @TempDir Path directory;
     private Members members;

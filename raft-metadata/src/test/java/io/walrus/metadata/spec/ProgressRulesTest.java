@@ -25,7 +25,7 @@ abstract class ProgressRulesTest extends RulesTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("models")
     void whatGoodNodesCanDoTheyDoAtLast() throws Exception {
         World world = IS_THOROUGH ? new World(progress(), progressStatesMin()) : quickProgress();
         new Tlc(scratch).check(world.model()).orElseThrow(world.statesMin());
@@ -37,7 +37,7 @@ abstract class ProgressRulesTest extends RulesTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("someStuck")
-    @Tag("slow")
+    @Tag("models")
     void aRuleOfProgressTakenOutLeavesSomebodyWaiting(MissingRule row) throws Exception {
         row.mustBreak(progress(), scratch);
     }

@@ -20,7 +20,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * What is asked of each module of the spec: with all its rules every promise holds, without any one
  * of them one breaks, and the README tells both.
  */
-@Tag("exhaustive")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class RulesTest {
 
@@ -51,7 +50,7 @@ abstract class RulesTest {
 
     @ParameterizedTest
     @MethodSource("worlds")
-    @Tag("slow")
+    @Tag("models")
     void withAllRulesEveryPromiseHoldsInEveryState(World world) throws Exception {
         new Tlc(scratch).check(world.model()).orElseThrow(world.statesMin());
     }
@@ -70,7 +69,7 @@ abstract class RulesTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("someBroken")
-    @Tag("slow")
+    @Tag("models")
     void aRuleTakenOutBreaksItsPromise(MissingRule row) throws Exception {
         row.mustBreak(safety(), scratch);
     }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The promises of the design, checked in every reachable state of a small world. */
-@Tag("slow")
+@Tag("models")
 class SegmentLifeTest extends ProgressRulesTest {
     private static final String MODULE = "SegmentLife";
 

@@ -15,12 +15,14 @@ import java.util.List;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.StressOptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The hand-over from appenders to the committer, in every interleaving: nothing is lost, nothing
  * comes twice, order of putting is order of taking. Public because Lincheck makes instances.
  */
+@Tag("slow")
 public final class CommitQueueOrderProofTest {
 
     private final CommitQueue queue = new CommitQueue();

@@ -19,11 +19,13 @@ import java.util.stream.IntStream;
 import java.util.zip.Adler32;
 import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The JDK accepts a mapped buffer like any other. CI also runs this on Java 21, 23 and 25. */
+@Tag("jdk")
 final class MapperTest {
     private static final byte[] CONTENT = "mapped bytes".getBytes(US_ASCII);
 

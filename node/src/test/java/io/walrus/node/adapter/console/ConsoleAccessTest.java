@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the console shows to whom, on an HTTP port that is not limited to loopback. */
+@Tag("slow")
 final class ConsoleAccessTest {
 
     private static final List<String> ALL = List.of("*");
@@ -122,7 +123,6 @@ final class ConsoleAccessTest {
     }
 
     @Test
-    @Tag("slow")
     void userSignsInReadsAndIsSignedOutByARevocation() throws IOException {
         Chromium chromium = Chromium.orSkip(dir, ConsoleAccessTest.class);
         try (NodeFixture node = start(true);
@@ -146,7 +146,6 @@ final class ConsoleAccessTest {
     }
 
     @Test
-    @Tag("slow")
     void signInFormIsHiddenUntilItsScriptHasLoaded() throws IOException {
         Chromium chromium = Chromium.orSkip(dir, ConsoleAccessTest.class);
         try (NodeFixture node = start(true);

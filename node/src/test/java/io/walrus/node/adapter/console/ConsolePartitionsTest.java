@@ -22,10 +22,12 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Records and partitions in the HTTP API, the metrics and the console. */
+@Tag("slow")
 final class ConsolePartitionsTest {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();

@@ -27,10 +27,12 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's consumers keep their membership and offsets when their coordinator stops. */
+@Tag("slow")
 final class KafkaGroupFailoverTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -8,9 +8,11 @@ import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
 import io.walrus.node.WalrusNode;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 final class ClosedConnectionMemoryTest {
 
     private static final int ENTRY_BYTES = 1_000;

@@ -16,10 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Limits of the client port for clients that send too much or too slowly, or never read. */
+@Tag("slow")
 class ConnectionLimitsTest {
 
     @TempDir private Path dir;

@@ -13,6 +13,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Forwarded requests whose answers depend on further nodes. No timeout between the nodes expires
  * during a test, so requests that wait for each other fail it.
  */
+@Tag("slow")
 final class NestedRequestsTest {
 
     private static final int PARTITIONS = 12;

@@ -8,10 +8,12 @@ import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Numbered entries over the wire, to one node and to three. */
+@Tag("slow")
 class NumberedWireTest {
 
     private static final Duration LONG = Duration.ofSeconds(30);

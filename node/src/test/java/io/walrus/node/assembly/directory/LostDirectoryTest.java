@@ -13,6 +13,7 @@ import io.walrus.node.WalrusNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A node whose data directory is gone: it is a new store under an old number. What only it had is
  * lost.
  */
+@Tag("slow")
 class LostDirectoryTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster of three real nodes in three zones grows to seven. */
-@Tag("slow")
+@Tag("scale")
 final class SevenNodesTest {
     private static final int TOPICS = 14;
     private static final int SEGMENTS = 4;

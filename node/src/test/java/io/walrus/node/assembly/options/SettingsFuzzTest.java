@@ -8,6 +8,7 @@ import io.walrus.fuzz.Fuzzed;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.security.access.Tokens;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
  * IllegalArgumentException} that says what was expected. See {@link Corpus} for how to search
  * longer.
  */
+@Tag("slow")
 class SettingsFuzzTest {
 
     @Test

@@ -23,10 +23,12 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Messages that are sent at one node, and handled at two others, of which one dies. */
+@Tag("slow")
 class DurableEventBusClusterTest {
 
     private static final int COUNT = 200;

@@ -46,12 +46,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The durable bus and its bridge follow the rules of the Vert.x event bus, and lose nothing. */
+@Tag("slow")
 class DurableEventBusContractTest {
 
     private static final String WORKERS = DurableEventBus.WORKERS;

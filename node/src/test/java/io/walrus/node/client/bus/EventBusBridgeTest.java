@@ -23,10 +23,12 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Code that knows only the Vert.x event bus sends and gets durable messages. */
+@Tag("slow")
 class EventBusBridgeTest {
 
     private static final JsonObject OPTIONS =

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * that it loses its lease. What it was writing then is answered as unknown: it is there once or not
  * at all, and in order.
  */
+@Tag("slow")
 class RacingWritersTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();

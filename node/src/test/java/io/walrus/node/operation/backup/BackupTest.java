@@ -15,12 +15,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * {@code walrus backup} and {@code walrus restore} with single nodes, and what can go wrong with
  * them.
  */
+@Tag("slow")
 class BackupTest extends BackupFixture {
 
     @Test

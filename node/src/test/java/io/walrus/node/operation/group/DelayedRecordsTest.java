@@ -9,9 +9,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Records with a not-before time. */
+@Tag("slow")
 final class DelayedRecordsTest {
 
     private static final long HOUR = TimeUnit.HOURS.toMillis(1);

@@ -8,10 +8,12 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Random changes lead to the same as in a model with one object for each entry. */
+@Tag("slow")
 class GroupModelTest {
 
     private static final int STEPS = 8_000;

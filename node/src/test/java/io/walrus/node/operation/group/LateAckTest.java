@@ -14,11 +14,13 @@ import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An acknowledgement that was answered OK is final, even if the entry has a dead letter. */
+@Tag("slow")
 class LateAckTest {
 
     private final OneGroup group = new OneGroup();

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A topic that was created through one node a moment ago, asked for at another. */
+@Tag("slow")
 class NewTopicTest {
 
     @TempDir private Path dir;

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What an operator sees of transactions, and can do to them. Every topic has one replica. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("slow")
 final class TransactionOperationsTest {
     @TempDir private static Path dir;
     private static ConsoleCluster cluster;
@@ -168,7 +169,6 @@ final class TransactionOperationsTest {
     }
 
     @Test
-    @Tag("slow")
     void consoleLeadsFromATopicToTheTransactionThatHoldsItBack() throws IOException {
         try (BrowserPage page = Chromium.orSkip(dir, TransactionOperationsTest.class).open()) {
             page.go(cluster.origin() + "/topics/orders?partition=1");

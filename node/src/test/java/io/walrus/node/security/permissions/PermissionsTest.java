@@ -25,6 +25,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * first. The names of the first team start with {@code hr.}, and its entries contain {@code
  * salary}. The other team owns all names that start with {@code shop.}.
  */
+@Tag("slow")
 final class PermissionsTest {
     private static final String OWNER = "hr.user";
     private static final String OTHER = "shop.user";

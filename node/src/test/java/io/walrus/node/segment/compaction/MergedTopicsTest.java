@@ -15,12 +15,14 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real nodes merge the old segments of a topic, which looks the same to its clients afterwards. */
 @Timeout(180)
+@Tag("slow")
 final class MergedTopicsTest {
     /** Enough that the oldest do not wait to be merged. */
     private static final int SEGMENTS = 170;

@@ -19,10 +19,12 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A byte of a segment changes on the disk of one node. */
+@Tag("slow")
 class DamagedReplicaTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();

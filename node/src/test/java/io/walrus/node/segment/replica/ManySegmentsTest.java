@@ -28,10 +28,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Node 1 has work for many segments. The test decides when and how node 2 answers. */
+@Tag("slow")
 final class ManySegmentsTest {
 
     private record Sent(Command command, CompletableFuture<Reply> reply) {}

@@ -13,11 +13,13 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A Kafka group and a cursor that have stopped before the marker at the end of a segment. */
+@Tag("slow")
 final class UnreadMarkerTest {
 
     @RegisterExtension

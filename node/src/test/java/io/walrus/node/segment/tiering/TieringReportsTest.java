@@ -34,10 +34,12 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What an operator sees of a topic whose first segment is offloaded. */
+@Tag("slow")
 final class TieringReportsTest {
     @TempDir private static Path dir;
     private static BackupCluster cluster;

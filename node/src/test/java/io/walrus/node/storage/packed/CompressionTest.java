@@ -26,10 +26,12 @@ import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real nodes compress their sealed segments without being asked. */
+@Tag("slow")
 final class CompressionTest {
 
     private static final int SEGMENT_ENTRIES = 2_000;

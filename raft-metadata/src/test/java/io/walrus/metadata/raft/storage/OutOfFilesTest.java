@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Uses the storage in a process whose file descriptors have all been taken. */
 @EnabledOnOs(OS.LINUX)
+@Tag("slow")
 final class OutOfFilesTest {
     @Test
     void logVoteAndSnapshotsWaitForADescriptor(@TempDir Path dir) throws Exception {

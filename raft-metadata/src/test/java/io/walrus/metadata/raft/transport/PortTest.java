@@ -27,11 +27,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The metadata port: who may speak on it, and what becomes of a call when the other side does not.
  */
+@Tag("slow")
 final class PortTest {
 
     /** For what is to come: a busy machine makes a test slow, and never red. */

@@ -48,6 +48,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +58,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Manages ACLs, users and quotas with Kafka's admin client, which spreads its requests over the
  * nodes.
  */
+@Tag("slow")
 class AccessApisTest {
     @RegisterExtension static final KafkaCluster CLUSTER = KafkaCluster.nodes(2);
 

@@ -20,10 +20,12 @@ import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Sizes and lookups by time, on two nodes of which only one holds each segment. */
+@Tag("slow")
 final class CompressedTopicTest {
 
     private static final int RECORDS_PER_SEGMENT = 600;

@@ -26,12 +26,14 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which batches reach which consumer as they are stored. */
+@Tag("slow")
 final class FetchBatchesTest {
 
     @RegisterExtension static final KafkaCluster CLUSTER = KafkaCluster.nodes(1);

@@ -26,11 +26,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.LoggerFactory;
 
 /** Kafka's Java client on three nodes, whose leaders move after every 50 entries. */
+@Tag("slow")
 final class LeaderMovesTest {
 
     @RegisterExtension

@@ -35,11 +35,13 @@ import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.LoggerFactory;
 
 /** What clients see of a topic's configs, on three nodes with segments of three entries. */
+@Tag("slow")
 final class TopicConfigEffectsTest {
 
     @RegisterExtension
