@@ -15,10 +15,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An embedded node without an HTTP port reports to the application's registry. */
+@Tag("slow")
 class NodeMetersTest {
 
     private static final Duration OFTEN = Duration.ofMillis(50);

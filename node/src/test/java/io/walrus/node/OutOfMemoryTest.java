@@ -10,10 +10,12 @@ import io.walrus.node.task.OutOfMemoryWatch;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An embedded node stops after an {@link OutOfMemoryError}, and its host continues. */
+@Tag("slow")
 class OutOfMemoryTest {
 
     @TempDir private Path dir;

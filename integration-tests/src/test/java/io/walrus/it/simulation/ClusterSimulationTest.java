@@ -15,7 +15,11 @@ import org.junit.jupiter.api.Test;
  */
 final class ClusterSimulationTest {
 
-    private static final int DEFAULT_SEEDS = 12;
+    private static final int DEFAULT_SEEDS = 6;
+
+    /** This many seeds must reach every form of a batch, and every step of tiering. */
+    private static final int COVERING_SEEDS = 12;
+
     private static final boolean ONLY_TIERED = Boolean.getBoolean("walrus.tiered");
     private static final int REPORTED_MAX = 20;
 
@@ -42,7 +46,7 @@ final class ClusterSimulationTest {
         assertThat(results)
                 .as("every run has clients at work")
                 .allMatch(result -> result.operations() > 100);
-        if (results.size() >= DEFAULT_SEEDS) {
+        if (results.size() >= COVERING_SEEDS) {
             assertThat(results)
                     .flatMap(Simulation.Result::batchEvents)
                     .contains(

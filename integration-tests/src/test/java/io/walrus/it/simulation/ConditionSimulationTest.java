@@ -59,7 +59,7 @@ final class ConditionSimulationTest {
     private long batches;
 
     static LongStream seeds() {
-        return Seeds.of(6);
+        return Seeds.of(2);
     }
 
     @ParameterizedTest

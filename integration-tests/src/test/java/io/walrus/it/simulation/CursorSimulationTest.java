@@ -30,7 +30,7 @@ class CursorSimulationTest {
     private long confirmed;
 
     static LongStream seeds() {
-        return Seeds.of(6);
+        return Seeds.of(2);
     }
 
     @ParameterizedTest

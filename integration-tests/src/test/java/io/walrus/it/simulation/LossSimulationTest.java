@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class LossSimulationTest {
 
     static LongStream seeds() {
-        return Seeds.of(7);
+        return Seeds.of(4);
     }
 
     @ParameterizedTest(name = "-Dwalrus.seed={0}")

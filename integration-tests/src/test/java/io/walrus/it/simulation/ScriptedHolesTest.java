@@ -60,6 +60,7 @@ import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.utils.Utils;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -339,6 +340,7 @@ final class ScriptedHolesTest {
     }
 
     @Test
+    @Tag("slow")
     void kcatReadsAcrossHolesToTheEnd() {
         assumeTrue(
                 Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))

@@ -25,10 +25,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What clients and operators see of a topic without compaction whose old segments are merged. */
+@Tag("slow")
 final class ScriptedOldSegmentsTest {
     private static final String TOPIC = Script.TOPIC;
     private static final int SEGMENTS = 100;

@@ -31,11 +31,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups and restores of segments that are compressed or merged. */
 @SuppressWarnings("NullAway.Init") // JUnit sets the directory.
+@Tag("slow")
 final class ScriptedPackedRestoresTest {
 
     private static final String TOPIC = Script.TOPIC;

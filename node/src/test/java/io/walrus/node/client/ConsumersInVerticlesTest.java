@@ -2,6 +2,7 @@ package io.walrus.node.client;
 
 import static io.walrus.node.NodeFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -32,14 +33,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
-import org.junit.jupiter.api.condition.JRE;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Streams and workers follow the threads and the lifecycle of the verticle that creates them. */
 @Tag("jdk")
+@Tag("slow")
 class ConsumersInVerticlesTest {
 
     private static final int HOLD_MILLIS = 900;
@@ -109,8 +109,8 @@ class ConsumersInVerticlesTest {
     }
 
     @Test
-    @EnabledForJreRange(min = JRE.JAVA_21, disabledReason = "this JVM has no virtual threads")
     void handlersOnVirtualThreadsAwaitConcurrentlyInAWorkerAndInOrderInAReader() {
+        assumeTrue(Runtime.version().feature() >= 21, "this JVM has no virtual threads");
         app.fill("a", "b", "c");
         Promise<Void> allStarted = Promise.promise();
         var started = new AtomicInteger();

@@ -20,10 +20,12 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Where a time lies in a topic, whichever segment and node has it. */
+@Tag("slow")
 class PlaceTest {
 
     private final Vertx vertx = Vertx.vertx();

@@ -23,12 +23,14 @@ import io.walrus.protocol.ErrorCode;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Readers and workers whose topic or group is deleted and created again. */
+@Tag("slow")
 class RecreatedForClientTest {
 
     private final Vertx vertx = Vertx.vertx();

@@ -11,12 +11,14 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A producer's bytes must not control a reader's terminal. */
+@Tag("slow")
 class TerminalOutputTest {
 
     @RegisterExtension static final WalrusExtension WALRUS = WalrusExtension.nodes(1);

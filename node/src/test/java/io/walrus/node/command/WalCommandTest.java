@@ -11,11 +11,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** {@code walrus wal} on the directory of a node: what users appended, by the names they know. */
+@Tag("slow")
 class WalCommandTest {
 
     private static final String TIME = " \\S+Z ";

@@ -8,11 +8,13 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The extension as an application's tests would use it. */
+@Tag("slow")
 class WalrusExtensionTest {
 
     private static <T> T await(Future<T> future) {

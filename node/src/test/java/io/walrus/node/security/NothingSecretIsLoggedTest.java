@@ -19,11 +19,13 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Whatever is said at the most talkative level: no payload and no token is in it. */
+@Tag("slow")
 class NothingSecretIsLoggedTest {
 
     private static final String SECRET = "Marzipankartoffel";

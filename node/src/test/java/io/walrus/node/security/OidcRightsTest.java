@@ -25,12 +25,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How the logins of an OIDC provider apply to waiting requests and to the HTTP port. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("slow")
 final class OidcRightsTest {
     private static final long HOUR_MILLIS = 3_600_000;
     private static final String TAKE = "TAKE jobs g 1 1000 600000 60000";

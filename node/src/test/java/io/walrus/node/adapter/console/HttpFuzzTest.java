@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Whatever is asked of the HTTP port, it answers, and its answer is no defect. See {@link Corpus}
  * for how to search longer.
  */
+@Tag("slow")
 class HttpFuzzTest {
 
     /** Each is a connection. */

@@ -41,10 +41,12 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the Kafka port leaves in the audit log. */
+@Tag("slow")
 final class KafkaAuditTest {
     private static final String HARMLESS =
             "(Describe|List|Sasl|ConsumerGroup|Add.*ToTxn).*|ApiVersions|Metadata|Produce|Fetch|OffsetFetch|OffsetForLeaderEpoch|FindCoordinator|JoinGroup|SyncGroup|Heartbeat|CreateTopics|ElectLeaders|EndTxn|TxnOffsetCommit";

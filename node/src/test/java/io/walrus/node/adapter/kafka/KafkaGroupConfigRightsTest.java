@@ -21,10 +21,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The rights on a group's configs follow from the topics in which it has offsets. */
+@Tag("slow")
 final class KafkaGroupConfigRightsTest {
 
     private static final NewToken ROOT = NewToken.of("root", List.of("*"), List.of(), List.of("*"));

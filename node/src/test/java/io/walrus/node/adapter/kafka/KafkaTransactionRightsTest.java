@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A token can use, fence and see only the transactional ids that it is entitled to. */
+@Tag("slow")
 final class KafkaTransactionRightsTest {
 
     private static final NewToken SHOP = NewToken.of("shop", List.of(), List.of(), List.of());

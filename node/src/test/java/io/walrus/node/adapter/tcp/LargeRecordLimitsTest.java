@@ -17,10 +17,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Entries beyond the frame limit on the client port of a node whose largest record is 4 MiB. */
+@Tag("slow")
 final class LargeRecordLimitsTest {
 
     private static final int MEMORY_BYTES = 16 << 20;

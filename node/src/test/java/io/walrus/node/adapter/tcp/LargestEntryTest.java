@@ -27,11 +27,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The largest entry that a node accepts, and its dead letter, can be read and moved. */
+@Tag("slow")
 class LargestEntryTest {
 
     /** Above the default, so the command line has to ask for it. */

@@ -14,10 +14,12 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the native protocol leaves in the audit log. */
+@Tag("slow")
 final class VerbAuditTest {
     /** These create, consume or pause something, and destroy nothing. */
     private static final String HARMLESS =

@@ -13,10 +13,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node starts only if its log/ and its metadata/ belong together. */
+@Tag("slow")
 class MismatchedFoldersTest {
     @TempDir private Path root;
     private Path dir;

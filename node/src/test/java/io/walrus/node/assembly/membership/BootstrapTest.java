@@ -17,10 +17,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes that share one {@code join} list and {@code bootstrap} create exactly one cluster. */
+@Tag("slow")
 class BootstrapTest {
 
     private final Vertx vertx = Vertx.vertx();

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The deployment files in the archive name only metrics and variables that exist. */
@@ -58,6 +59,7 @@ class DeploymentFilesTest {
     }
 
     @Test
+    @Tag("slow")
     void promtoolPassesTheTestsOfTheAlerts() throws Exception {
         assumeTrue(
                 Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))

@@ -13,11 +13,13 @@ import io.walrus.node.ThreeNodes;
 import io.walrus.node.assembly.NodeWiring;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** What three real nodes tell about replicas while somebody changes their number. */
+@Tag("slow")
 class ReplicasReportTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -8,10 +8,12 @@ import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Batches that name their segment, or are sent on by a node that does not lead it. */
+@Tag("slow")
 class ForwardedBatchTest {
 
     private static final String TWO = " 2 \1\0\0\0a\1\0\0\0b";

@@ -8,10 +8,12 @@ import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that was restored from a backup, or lost its metadata, rejoins as a new store. */
+@Tag("slow")
 class RestoredNodeTest {
     @TempDir private Path root;
 

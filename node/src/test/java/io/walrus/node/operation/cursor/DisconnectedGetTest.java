@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A consumer that gives up while a node is away, and comes again: it misses no entry for it. */
+@Tag("slow")
 class DisconnectedGetTest {
 
     @TempDir private Path dir;

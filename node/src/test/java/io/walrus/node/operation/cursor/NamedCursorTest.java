@@ -7,10 +7,12 @@ import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Named cursors over the wire: one value for the cluster, whoever is asked. */
+@Tag("slow")
 class NamedCursorTest {
 
     @TempDir private Path dir;

@@ -11,12 +11,14 @@ import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * What the workers of a group have still to do is not removed, and the group's own state neither.
  */
+@Tag("slow")
 final class GroupRetentionTest {
 
     @TempDir private Path dir;

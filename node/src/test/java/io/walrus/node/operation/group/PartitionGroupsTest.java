@@ -22,10 +22,12 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Groups of topics with records and partitions, on three nodes. */
+@Tag("slow")
 final class PartitionGroupsTest {
 
     private static final int HOLD_MILLIS = 600_000;

@@ -11,10 +11,12 @@ import io.walrus.wal.Wal;
 import io.walrus.wal.WalOptions;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A deleted topic is gone, and one of the same name that comes later is another one. */
+@Tag("slow")
 class DeletedTopicTest {
 
     @TempDir private Path dir;

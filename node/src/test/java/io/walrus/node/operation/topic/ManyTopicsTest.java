@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Many topics over three nodes, and a thousand with {@code -Pthorough}; each request is pipelined
  * over one connection.
  */
+@Tag("slow")
 class ManyTopicsTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TransactionRulesTest {
@@ -141,6 +142,7 @@ class TransactionRulesTest {
     }
 
     @Test
+    @Tag("slow")
     void onlyAnIdleIdMakesRoomForANewOne() {
         join(init("busy"));
         IntStream.range(1, TransactionRules.IDS_MAX).forEach(i -> init("id-" + i));

@@ -11,10 +11,12 @@ import io.walrus.node.NodeOptions;
 import io.walrus.node.operation.backup.BackupCluster;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The feature level of real nodes. */
+@Tag("slow")
 final class ClusterUpgradeTest {
     private static final String ABORT = "RESTORE {\"step\":\"abort\",\"backup\":\"none\"}";
 

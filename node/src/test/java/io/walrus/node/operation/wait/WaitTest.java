@@ -9,10 +9,12 @@ import io.walrus.node.ThreeNodes;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** WAIT is answered when there is something to read, or when its time is up. */
+@Tag("slow")
 class WaitTest {
 
     @TempDir private Path dir;

@@ -10,10 +10,12 @@ import io.walrus.node.WalrusNode;
 import java.nio.file.Path;
 import java.util.List;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A segment with one replica ends as soon as more are wanted, long before the monitor runs. */
+@Tag("slow")
 final class RaisedReplicasTest {
     private static final int NEVER_MILLIS = 3_600_000;
 

@@ -41,10 +41,12 @@ import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.requests.DescribeQuorumRequest;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What operators' tools ask of three nodes in three zones, through Kafka's admin client. */
+@Tag("slow")
 class ToolApisTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -26,12 +26,14 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The configs of groups, through Kafka's admin client and three nodes. */
+@Tag("slow")
 final class GroupConfigsTest {
 
     @RegisterExtension static final KafkaCluster CLUSTER = KafkaCluster.nodes(3);
