@@ -40,5 +40,6 @@ public final class MemoryIsReturned implements AfterEachCallback, AfterAllCallba
     @Override
     public void afterAll(ExtensionContext context) {
         afterEach(context);
+        audit.forgetStoppedNodes();
     }
 }

@@ -70,6 +70,11 @@ public final class MemoryAudit implements AutoCloseable {
         return findings;
     }
 
+    /** Lets stopped nodes be collected, which would otherwise slow down every full collection. */
+    public void forgetStoppedNodes() {
+        nodes.values().removeIf(node -> node.isStopping);
+    }
+
     private static void addFindings(NodeMemory memory, Audited node, List<String> findings) {
         var leaked = memory.leakedBytes();
         if (!leaked.isEmpty()) {
