@@ -8,6 +8,8 @@ work=${work:?}
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/walrus-ci
 seaweedfs=4.18
 PATH=$PATH:$cache/seaweedfs-$seaweedfs/bin:$cache/bin
+# By default, Maven compiles a module again whenever it has just packaged one of its dependencies.
+already_compiled=-Dmaven.compiler.useIncrementalCompilation=false
 
 fail() {
   echo "error: $*" >&2
@@ -75,9 +77,9 @@ maven_tests() {
   summary check "$results" "$root/.ci/allowed-skips.txt"
 }
 
-# The same for a checkout that is already built. By default, Maven would compile most modules again.
+# The same for a checkout that is already built.
 built_tests() {
-  maven_tests test -Dmaven.compiler.useIncrementalCompilation=false -Denforcer.skip -pl '!node/examples' \
+  maven_tests test "$already_compiled" -Denforcer.skip -pl '!node/examples' \
     -Dsurefire.failIfNoSpecifiedTests=false "$@"
 }
 
@@ -89,11 +91,6 @@ engine_on_java() {
 
 check_deployment() {
   /usr/bin/python3 integration-tests/src/deployment/check-networks "$1"
-}
-
-# Copies the checkout into an empty directory, with its history and uncommitted changes but nothing that was built.
-copy_checkout() {
-  tar -c --exclude=target --exclude=./data . | tar -x -C "$1"
 }
 
 minutes() {
