@@ -17,7 +17,6 @@
     <surefire.forks>2</surefire.forks>
     <!-- The package "upgrade" takes longest, so it starts first. The short tests of "api" come last. -->
     <surefire.order>reversealphabetical</surefire.order>
-    <surefire.jvm>-Xmx1g -XX:+EnableDynamicAgentLoading</surefire.jvm>
     <maven.install.skip>true</maven.install.skip>
     <maven.source.skip>true</maven.source.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>

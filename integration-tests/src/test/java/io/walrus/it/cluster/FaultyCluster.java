@@ -45,7 +45,7 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
     private static final Duration VOTERS_WAIT = Duration.ofMinutes(1);
 
     /** Copying and rolling over begin with a check, which a test need not wait for. */
-    private static final Map<String, String> SOON = Map.of("WALRUS_MONITOR_CHECK_MS", "100");
+    private static final Map<String, String> SOON = Map.of("WALRUS_MONITOR_CHECK_MS", "250");
 
     private static final class Member {
         private final int clientPort;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader that is paused for longer than its lease, and continues without a restart. */
-@Tag("slow")
+@Tag("faults")
 class PausedLeaderTest {
 
     private static final Duration WAIT = Duration.ofMinutes(1);

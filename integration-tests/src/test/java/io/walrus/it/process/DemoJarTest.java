@@ -46,7 +46,7 @@ class DemoJarTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("faults")
     void aShortFileIsEnough() throws IOException {
         Path text = Files.writeString(dir.resolve("short.txt"), "a line\n".repeat(100));
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An embedded node forms a cluster with two processes, one of which is killed. */
-@Tag("slow")
+@Tag("faults")
 final class EmbeddedFailoverTest {
 
     private static final int PARTITIONS = 6;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The first node of three lost its data directory, and is started with the command line that it
  * always had: without anybody to join.
  */
-@Tag("slow")
+@Tag("faults")
 class LostFounderDirectoryTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -28,7 +28,7 @@ public final class NodesUnderTest implements AfterEachCallback {
                 "WALRUS_MAX_SEGMENT_ENTRIES",
                 Integer.toString(entriesMax),
                 "WALRUS_MONITOR_CHECK_MS",
-                "100",
+                "250",
                 "WALRUS_RPC_TIMEOUT_MS",
                 Integer.toString(rpcTimeoutMillis));
     }

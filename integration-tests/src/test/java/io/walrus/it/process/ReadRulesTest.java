@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node is killed while entries are consumed: what its shared cursors promised then holds. */
-@Tag("slow")
+@Tag("faults")
 class ReadRulesTest {
 
     private static final int ENTRIES = 60;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three processes, started one after the other with the flags that scripts use: one of them is
  * killed while it has the only replica of a topic.
  */
-@Tag("slow")
+@Tag("faults")
 class ThreeNodesTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();

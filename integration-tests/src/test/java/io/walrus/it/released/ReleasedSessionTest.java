@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,9 +28,12 @@ class ReleasedSessionTest {
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
     private static final Pattern EXIT = Pattern.compile("\\(exit (\\d+)\\)\n");
 
-    /** The node's own commands, and a few client commands to cover the launcher. */
-    private static final Set<String> NEED_A_PROCESS =
-            Set.of("node", "token", "wal", "--version", "register", "fetch");
+    private static final Set<String> NEED_A_PROCESS = Set.of("node", "token", "wal", "--version");
+
+    /** These client commands get a process once in each session. */
+    private static final Set<String> COVER_THE_LAUNCHER = Set.of("register", "fetch");
+
+    private final Set<String> launched = new HashSet<>();
 
     @TempDir private Path dir;
 
@@ -64,7 +68,8 @@ class ReleasedSessionTest {
         }
         String input = parts.length > 1 ? parts[1].replace("\\n", "\n") + "\n" : "";
         String command = parts[0].split(" ", 2)[0];
-        if (NEED_A_PROCESS.contains(command)) {
+        if (NEED_A_PROCESS.contains(command)
+                || (COVER_THE_LAUNCHER.contains(command) && launched.add(command))) {
             return JarCommand.run(Map.of(), input, args);
         }
         WalrusJar.Result result =

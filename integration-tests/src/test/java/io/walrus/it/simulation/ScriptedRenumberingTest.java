@@ -35,7 +35,7 @@ final class ScriptedRenumberingTest {
     private final Timeline time = new Timeline(1, Optional.empty());
 
     @Test
-    @Tag("slow")
+    @Tag("scale")
     void readersContinueExactlyAndAnAbandonedGroupDoesNotDefeatTheLimit() {
         run(
                 script -> {
@@ -73,7 +73,7 @@ final class ScriptedRenumberingTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("scale")
     void redrivenEntriesSurviveRenumberingOfTheirDeadLetters() {
         run(
                 script -> {

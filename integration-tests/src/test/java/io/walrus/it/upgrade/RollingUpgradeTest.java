@@ -122,6 +122,7 @@ class RollingUpgradeTest {
         // A lighter load leaves the processors to the restarts and the checks between them.
         pauseNanos = 5 * PAUSE_NANOS;
         var environment = new HashMap<String, String>(NodesUnderTest.smallSegments(20, 10_000));
+        environment.put("WALRUS_MONITOR_CHECK_MS", "500");
         environment.put(
                 "WALRUS_OBJECT_STORE", Files.createDirectory(dir.resolve("store")).toString());
         try (var nodes = FaultyCluster.startWithKafkaAndTokens(3, dir, environment, released);

@@ -67,6 +67,7 @@ public final class CommitQueueOrderProofTest {
      * those of all tests before this one are.
      */
     @Test
+    @Tag("scale")
     void underStressItIsLikeOneAfterTheOther() throws IOException, InterruptedException {
         Process stress =
                 new ProcessBuilder(

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The largest record of a Kafka producer, on nodes and with readers that have default limits. */
-@Tag("slow")
+@Tag("scale")
 final class KafkaLargeRecordsTest {
 
     @RegisterExtension

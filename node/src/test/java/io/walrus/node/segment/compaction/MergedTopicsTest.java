@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Real nodes merge the old segments of a topic, which looks the same to its clients afterwards. */
 @Timeout(180)
-@Tag("slow")
+@Tag("scale")
 final class MergedTopicsTest {
     /** Enough that the oldest do not wait to be merged. */
     private static final int SEGMENTS = 170;
