@@ -168,6 +168,8 @@ final class ScriptedGenerationsTest {
         run(
                 3,
                 (script, faults) -> {
+                    // The sweeps that follow a node's start would delete the output anyway.
+                    time.runFor(70_000);
                     holdPassBeforeItsPublication(script);
 
                     script.clients.insist(
