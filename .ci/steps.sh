@@ -68,12 +68,11 @@ summary() {
   java -XX:TieredStopAtLevel=1 "$root/integration-tests/src/shared/java/io/walrus/testing/TestSummary.java" "$@"
 }
 
-# Runs Maven. Fails if it runs no test, or if a test fails or is skipped without being listed. A failure does not keep
-# the later modules from being tested, and no test is repeated.
+# Runs Maven. Fails if it runs no test, or if a test fails or is skipped without being listed. No test is repeated.
 maven_tests() {
   local results
   results=$(mktemp "$work/$step.XXXXXX.tsv")
-  mvn -B -ntp -Dmaven.test.failure.ignore -Dwalrus.results="$results" -Dwalrus.released.dir="$cache/released" "$@"
+  mvn -B -ntp -Dwalrus.results="$results" -Dwalrus.released.dir="$cache/released" "$@"
   summary check "$results" "$root/.ci/allowed-skips.txt"
 }
 
