@@ -8,6 +8,7 @@ import io.walrus.cli.input.DurationConverter;
 import io.walrus.cli.input.TimeParser;
 import io.walrus.fuzz.Corpus;
 import io.walrus.fuzz.Fuzzed;
+import io.walrus.testing.Effort;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -26,9 +27,7 @@ class WordsFuzzTest {
     @Test
     void anyWordIsUnderstoodOrAUsageError() {
         Corpus.of(getClass(), "fuzz-words")
-                .feed(
-                        Boolean.getBoolean("walrus.thorough") ? 5_000 : 1_000,
-                        WordsFuzzTest::isUnderstoodOrRefused);
+                .feed(Effort.of(1_000, 5_000), WordsFuzzTest::isUnderstoodOrRefused);
     }
 
     @Fuzzed("fuzz-words")

@@ -10,6 +10,7 @@ import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
+import io.walrus.testing.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -130,7 +131,7 @@ class NodeLifeTest {
 
     @Test
     void manyWritersRacingTheRolloverLoseNothingAndCountsAreExact() {
-        int entriesEach = Boolean.getBoolean("walrus.thorough") ? 100 : 25;
+        int entriesEach = Effort.of(25, 100);
         try (NodeFixture node =
                 NodeFixture.start(
                         dir,

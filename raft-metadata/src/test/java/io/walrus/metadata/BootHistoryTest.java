@@ -2,6 +2,7 @@ package io.walrus.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -67,7 +68,7 @@ class BootHistoryTest {
     void bootsAndProposalSequencesKeepGrowingInARestartLoop() {
         BootHistory history = backup;
         // The random steps have shrunk to nothing after about 700,000 starts.
-        int starts = Boolean.getBoolean("walrus.thorough") ? 2_000_000 : 800_000;
+        int starts = Effort.of(800_000, 2_000_000);
         for (int start = 0; start < starts; start++) {
             long previous = history.current();
             history = history.booted(random).registered();

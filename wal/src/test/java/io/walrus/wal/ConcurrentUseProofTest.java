@@ -3,8 +3,8 @@ package io.walrus.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.WalException.Kind;
-import io.walrus.wal.proof.Effort;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;

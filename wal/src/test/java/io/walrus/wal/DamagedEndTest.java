@@ -4,10 +4,10 @@ import static io.walrus.wal.LogOnDisk.TOPIC;
 import static io.walrus.wal.LogOnDisk.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.LogLayout;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.ByteBuffer;

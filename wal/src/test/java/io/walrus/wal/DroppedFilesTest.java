@@ -5,10 +5,10 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.FrameFormat;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

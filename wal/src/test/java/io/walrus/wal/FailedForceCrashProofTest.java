@@ -5,9 +5,9 @@ import static io.walrus.wal.LogOnDisk.TOPIC;
 import static io.walrus.wal.LogOnDisk.refused;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.format.LogLayout;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;

@@ -7,8 +7,8 @@ import static io.walrus.wal.LogOnDisk.refused;
 import static io.walrus.wal.LogOnDisk.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.WalException.Kind;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.ByteBuffer;

@@ -4,8 +4,8 @@ import static io.walrus.wal.LogOnDisk.TOPIC;
 import static io.walrus.wal.LogOnDisk.refused;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.WalException.Kind;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.IOException;
 import java.util.List;

@@ -3,10 +3,10 @@ package io.walrus.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.FrameFormat;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.ByteBuffer;

@@ -2,8 +2,8 @@ package io.walrus.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.WalException.Kind;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.LogPaths;
 import org.junit.jupiter.api.Timeout;

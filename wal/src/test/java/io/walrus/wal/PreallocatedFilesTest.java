@@ -3,8 +3,8 @@ package io.walrus.wal;
 import static io.walrus.wal.LogOnDisk.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.format.PreallocationMark;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.IOException;

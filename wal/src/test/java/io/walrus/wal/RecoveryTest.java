@@ -7,10 +7,10 @@ import static io.walrus.wal.Setups.lastStreamFile;
 import static io.walrus.wal.Setups.textsFrom;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.Setups.Setup;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.FrameFormat;
-import io.walrus.wal.proof.Effort;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

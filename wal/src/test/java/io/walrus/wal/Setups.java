@@ -1,6 +1,6 @@
 package io.walrus.wal;
 
-import io.walrus.wal.proof.Effort;
+import io.walrus.testing.Effort;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

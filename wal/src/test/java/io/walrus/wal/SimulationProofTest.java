@@ -2,8 +2,8 @@ package io.walrus.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.disk.Disk;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.proof.Simulation;
 import io.walrus.wal.sim.ChangedDisk;
 import java.time.Duration;

@@ -3,8 +3,8 @@ package io.walrus.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.format.LogLayout;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.proof.ManualClock;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.ByteBuffer;

@@ -2,7 +2,7 @@ package io.walrus.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.walrus.wal.proof.Effort;
+import io.walrus.testing.Effort;
 import io.walrus.wal.sim.SimulatedDisk;
 import io.walrus.wal.tool.WalTool;
 import java.io.ByteArrayOutputStream;

@@ -21,6 +21,7 @@ import io.walrus.protocol.ReplyParser;
 import io.walrus.protocol.Verb;
 import io.walrus.scripted.ClosedPort;
 import io.walrus.scripted.ScriptedServer;
+import io.walrus.testing.Effort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -210,7 +211,7 @@ class FastPathCallTest extends CliAtServer {
         List<String> plain = List.of("put t x", "register t", "get t", "state t", "metrics");
         Corpus.of(Verb.class, "fuzz-replies")
                 .feed(
-                        Boolean.getBoolean("walrus.thorough") ? 5_000 : 500,
+                        Effort.of(500, 5_000),
                         input -> {
                             if (input.length > 1) {
                                 int which = Byte.toUnsignedInt(input[0]) % plain.size();

@@ -8,6 +8,7 @@ import io.walrus.it.history.HistoryRecorder;
 import io.walrus.it.history.Violation;
 import io.walrus.it.process.NodesUnderTest;
 import io.walrus.it.process.Wire;
+import io.walrus.testing.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,9 +41,7 @@ class RandomFaultsTest {
     private static final int KEYS = 20;
     private static final double MINUTES =
             Double.parseDouble(
-                    System.getProperty(
-                            "walrus.mix.minutes",
-                            Boolean.getBoolean("walrus.thorough") ? "3" : "0.25"));
+                    System.getProperty("walrus.mix.minutes", Effort.IS_THOROUGH ? "3" : "0.25"));
     private static final long SEED =
             Long.getLong("walrus.mix.seed", System.currentTimeMillis() % 1_000_000);
     private static final Duration RECOVERY_MAX = Duration.ofMinutes(1);

@@ -2,6 +2,7 @@ package io.walrus.it.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.Wal;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,8 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 final class KilledProcessTest {
 
-    private static final int KILLS =
-            Integer.getInteger("walrus.kills", Boolean.getBoolean("walrus.thorough") ? 20 : 2);
+    private static final int KILLS = Integer.getInteger("walrus.kills", Effort.of(2, 20));
     private static final int TOPICS = 3;
 
     @ParameterizedTest

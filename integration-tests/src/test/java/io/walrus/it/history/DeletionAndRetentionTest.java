@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.it.history.DeletingLog.Bug;
 import io.walrus.it.history.Operation.PlacedValue;
 import io.walrus.it.history.Operation.WorkStep;
+import io.walrus.testing.Effort;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
@@ -16,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The checker on histories in which topics and groups are deleted and retention runs. */
 class DeletionAndRetentionTest {
     private static final String TOPIC = "orders";
-    private static final int SEEDS = Boolean.getBoolean("walrus.thorough") ? 1_000 : 250;
+    private static final int SEEDS = Effort.of(250, 1_000);
     private static final Place FIRST = new Place(1, 0);
 
     private final HistoryRecorder recorder = new HistoryRecorder();

@@ -2,6 +2,7 @@ package io.walrus.it.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -17,9 +18,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The checker against histories made from seeds: silent on good ones, right about bad ones. */
 @Tag("slow")
 class SeededHistoryTest {
-    private static final boolean IS_THOROUGH = Boolean.getBoolean("walrus.thorough");
-    private static final int GOOD_HISTORIES = IS_THOROUGH ? 2_000 : 500;
-    private static final int SPOILED_TRIES = IS_THOROUGH ? 500 : 100;
+    private static final int GOOD_HISTORIES = Effort.of(500, 2_000);
+    private static final int SPOILED_TRIES = Effort.of(100, 500);
     private static final int SPOILED_MIN = SPOILED_TRIES / 5;
 
     record Spoiling(String name, Function<DefectInjector, Optional<History>> way, Defect defect) {

@@ -3,6 +3,7 @@ package io.walrus.it.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.walrus.testing.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,8 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class NodeKillTest {
 
-    private static final int KILLS =
-            Integer.getInteger("walrus.kills", Boolean.getBoolean("walrus.thorough") ? 20 : 2);
+    private static final int KILLS = Integer.getInteger("walrus.kills", Effort.of(2, 20));
     private static final int WRITERS = 3;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.it.simulation.Operator.Situation;
 import io.walrus.it.simulation.PartitionModel.State;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.testing.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,9 +36,7 @@ final class OperatorSimulationTest {
     private static final List<Long> SAMPLE = List.of(3L, 13L, 14L, 15L);
 
     private static final int SPARE_SEEDS = 20;
-    private static final int SEEDS =
-            Integer.getInteger(
-                    "walrus.operatorSeeds", Boolean.getBoolean("walrus.thorough") ? 300 : 0);
+    private static final int SEEDS = Integer.getInteger("walrus.operatorSeeds", Effort.of(0, 300));
     private static final int STEPS = 100;
 
     /** An export compares append times with the real clock, so they must always be in its past. */

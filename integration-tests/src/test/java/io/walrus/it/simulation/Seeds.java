@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.walrus.testing.Effort;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
@@ -19,8 +20,7 @@ final class Seeds {
     static final long FIRST = Long.getLong("walrus.firstSeed", 0);
 
     private static final Optional<Long> ONLY = Optional.ofNullable(Long.getLong("walrus.seed"));
-    private static final long FACTOR =
-            Long.getLong("walrus.seedFactor", Boolean.getBoolean("walrus.thorough") ? 1_000 : 1);
+    private static final long FACTOR = Long.getLong("walrus.seedFactor", Effort.of(1, 1_000));
 
     private Seeds() {}
 

@@ -2,6 +2,7 @@ package io.walrus.node.assembly;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +19,7 @@ class FileBudgetTest {
 
     @Test
     void logAtItsPeakAndAllConnectionsLeaveFilesForTheRest() {
-        int step = Boolean.getBoolean("walrus.thorough") ? 1 : 13;
+        int step = Effort.of(13, 1);
         for (int limit = 1_024; limit < 20_000; limit += step) {
             for (int connectionsMax : new int[] {1, 300, 10_000, Integer.MAX_VALUE}) {
                 FileBudget budget = FileBudget.of(limit, connectionsMax);

@@ -16,6 +16,7 @@ import io.walrus.client.WalrusClientOptions;
 import io.walrus.node.ThreeNodes;
 import io.walrus.node.operation.transaction.HeldTransaction;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.testing.Effort;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class AtomicWorkersFailoverTest {
 
-    private static final int JOBS = Boolean.getBoolean("walrus.thorough") ? 300 : 120;
+    private static final int JOBS = Effort.of(120, 300);
 
     @Test
     void eachJobHasOneResult(@TempDir Path dir) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
+import io.walrus.testing.Effort;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 final class ManyTopicsFailoverTest {
 
-    private static final int TOPICS = Boolean.getBoolean("walrus.thorough") ? 1_000 : 100;
+    private static final int TOPICS = Effort.of(100, 1_000);
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
     @Test

@@ -7,6 +7,7 @@ import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.f
 import io.walrus.node.operation.coordinator.StateLogRaces;
 import io.walrus.node.operation.wait.WaitersRaces;
 import io.walrus.node.storage.write.DurableQuorumRaces;
+import io.walrus.testing.Effort;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.nio.file.Files;
@@ -56,7 +57,7 @@ public final class RacesTest {
                         "-cp",
                         System.getProperty("java.class.path"),
                         RacesTest.class.getName(),
-                        Boolean.getBoolean("walrus.thorough") ? "2000" : "200",
+                        Effort.IS_THOROUGH ? "2000" : "200",
                         System.getProperty("walrus.race", "Races"));
         Path output = Files.createTempFile("walrus-interleavings-", ".log");
         Process jvm =

@@ -2,6 +2,7 @@ package io.walrus.metadata.spec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -27,7 +28,8 @@ abstract class ProgressRulesTest extends RulesTest {
     @Test
     @Tag("models")
     void whatGoodNodesCanDoTheyDoAtLast() throws Exception {
-        World world = IS_THOROUGH ? new World(progress(), progressStatesMin()) : quickProgress();
+        World world =
+                Effort.IS_THOROUGH ? new World(progress(), progressStatesMin()) : quickProgress();
         new Tlc(scratch).check(world.model()).orElseThrow(world.statesMin());
     }
 

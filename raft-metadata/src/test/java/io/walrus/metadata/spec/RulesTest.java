@@ -2,6 +2,7 @@ package io.walrus.metadata.spec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -23,8 +24,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class RulesTest {
 
-    static final boolean IS_THOROUGH = Boolean.getBoolean("walrus.thorough");
-
     /** A model to search to its end, and how many states it has at least. */
     record World(Model model, int statesMin) {}
 
@@ -45,7 +44,7 @@ abstract class RulesTest {
 
     /** The whole world with {@code -Pthorough}. */
     Stream<World> worlds() throws Exception {
-        return IS_THOROUGH ? Stream.of(new World(safety(), statesMin())) : quickWorlds();
+        return Effort.IS_THOROUGH ? Stream.of(new World(safety(), statesMin())) : quickWorlds();
     }
 
     @ParameterizedTest
@@ -58,7 +57,7 @@ abstract class RulesTest {
     /** All of them with {@code -Pthorough}, since each starts a process. */
     static Stream<MissingRule> some(Stream<MissingRule> rows) {
         List<MissingRule> all = rows.toList();
-        int step = IS_THOROUGH ? 1 : 4;
+        int step = Effort.of(4, 1);
         return IntStream.iterate(0, index -> index < all.size(), index -> index + step)
                 .mapToObj(all::get);
     }

@@ -3,7 +3,7 @@ package io.walrus.wal.commit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
-import io.walrus.wal.proof.Effort;
+import io.walrus.testing.Effort;
 import io.walrus.wal.stream.PendingCommit;
 import java.io.IOException;
 import java.io.InputStream;

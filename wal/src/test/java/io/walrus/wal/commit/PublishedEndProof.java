@@ -2,6 +2,7 @@ package io.walrus.wal.commit;
 
 import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.forClasses;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.Backend;
 import io.walrus.wal.Entry;
 import io.walrus.wal.Retention;
@@ -12,7 +13,6 @@ import io.walrus.wal.file.FileHandleCache;
 import io.walrus.wal.file.ReservedSpace;
 import io.walrus.wal.file.WriteBuffers;
 import io.walrus.wal.health.LogHealth;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.SimulatedDisk;
 import io.walrus.wal.stream.AckPolicy;
 import io.walrus.wal.stream.DirtyFiles;

@@ -2,9 +2,9 @@ package io.walrus.wal.commit;
 
 import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.forClasses;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.WalObserver;
 import io.walrus.wal.file.FileHandleCache;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.SimulatedDisk;
 import io.walrus.wal.stream.DirtyFiles;
 import io.walrus.wal.stream.Stream;

@@ -2,8 +2,8 @@ package io.walrus.wal.file;
 
 import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.forClasses;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.WalObserver;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;

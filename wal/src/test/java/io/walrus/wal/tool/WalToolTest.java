@@ -2,13 +2,13 @@ package io.walrus.wal.tool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.Effort;
 import io.walrus.wal.Backends;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.RealDisk;
-import io.walrus.wal.proof.Effort;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.ByteArrayOutputStream;

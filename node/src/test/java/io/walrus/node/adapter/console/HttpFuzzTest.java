@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.fuzz.Corpus;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.RawClient;
+import io.walrus.testing.Effort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HttpFuzzTest {
 
     /** Each is a connection. */
-    private static final int ROUNDS = Boolean.getBoolean("walrus.thorough") ? 400 : 150;
+    private static final int ROUNDS = Effort.of(150, 400);
 
     private static final int READ_MILLIS_MAX = 60_000;
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
+import io.walrus.testing.Effort;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class NestedRequestsTest {
 
     private static final int PARTITIONS = 12;
-    private static final int ROUNDS = Boolean.getBoolean("walrus.thorough") ? 30 : 10;
+    private static final int ROUNDS = Effort.of(10, 30);
 
     @TempDir private static Path dir;
     private static ThreeNodes nodes;

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.RawClient;
+import io.walrus.testing.Effort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -201,7 +202,7 @@ class OneNodeWireTest {
         for (int topic = 0; topic < 3; topic++) {
             client.ask("REGISTER t" + topic);
         }
-        int entries = Boolean.getBoolean("walrus.thorough") ? 3_000 : 600;
+        int entries = Effort.of(600, 3_000);
         var all = new ByteArrayOutputStream();
         for (int i = 0; i < entries; i++) {
             all.writeBytes(RawClient.frame("PUT t" + i % 3 + " " + i));

@@ -10,6 +10,7 @@ import io.walrus.node.NodeFixture;
 import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
 import io.walrus.node.WalrusNode;
+import io.walrus.testing.Effort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ class RacingWritersTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String LEASE_LOST = "ERR UNKNOWN the lease ran out ";
     private static final int WRITERS = 100;
-    private static final int ENTRIES_EACH = Boolean.getBoolean("walrus.thorough") ? 6 : 3;
+    private static final int ENTRIES_EACH = Effort.of(3, 6);
     private static final int SEGMENT_ENTRIES = 10;
 
     @TempDir private Path dir;

@@ -8,6 +8,7 @@ import io.walrus.node.operation.read.EntryCollector;
 import io.walrus.node.operation.read.ReadBatch;
 import io.walrus.node.operation.read.ReadBatches;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.testing.Effort;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.Test;
 /** When the shared cursor is stored, before entries are handed out or after. */
 class SharedCursorTest {
 
-    private static final int RACES = Boolean.getBoolean("walrus.thorough") ? 50_000 : 10_000;
+    private static final int RACES = Effort.of(10_000, 50_000);
 
     private final FakeSource source = new FakeSource();
     private final List<String> got = new ArrayList<>();

@@ -3,6 +3,7 @@ package io.walrus.node.operation.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.operation.group.GroupChange.Kind;
+import io.walrus.testing.Effort;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
@@ -27,7 +28,7 @@ class GroupModelTest {
     private long now;
 
     static LongStream seeds() {
-        return LongStream.rangeClosed(1, Boolean.getBoolean("walrus.thorough") ? 5 : 2);
+        return LongStream.rangeClosed(1, Effort.of(2, 5));
     }
 
     @ParameterizedTest

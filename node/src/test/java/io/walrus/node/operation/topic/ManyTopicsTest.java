@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
+import io.walrus.testing.Effort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ManyTopicsTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final int TOPICS = Boolean.getBoolean("walrus.thorough") ? 1_000 : 150;
+    private static final int TOPICS = Effort.of(150, 1_000);
 
     @TempDir private Path dir;
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
+import io.walrus.testing.Effort;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,7 +22,7 @@ class NewTopicTest {
                 RawClient one = three.connect(1);
                 RawClient two = three.connect(2);
                 RawClient other = three.connect(3)) {
-            int rounds = Boolean.getBoolean("walrus.thorough") ? 100 : 30;
+            int rounds = Effort.of(30, 100);
             for (int round = 0; round < rounds; round++) {
                 String topic = "fresh" + round;
                 RawClient registrar = round % 2 == 0 ? one : two;

@@ -14,6 +14,7 @@ import io.walrus.client.WalrusClient;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
+import io.walrus.testing.Effort;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -236,8 +237,8 @@ final class RetentionTest {
 
     @Test
     void everyEntryIsReadInOrderOrCountedAsMissedWhileSegmentsGoAndANodeRestarts() {
-        int all = Boolean.getBoolean("walrus.thorough") ? 3_000 : 400;
-        int segmentEntries = Boolean.getBoolean("walrus.thorough") ? 60 : 20;
+        int all = Effort.of(400, 3_000);
+        int segmentEntries = Effort.of(20, 60);
         try (ThreeNodes three =
                         ThreeNodes.start(
                                 dir,

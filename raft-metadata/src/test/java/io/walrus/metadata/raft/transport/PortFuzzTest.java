@@ -8,6 +8,7 @@ import io.walrus.fuzz.Fuzzed;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.codec.MetadataFormatException;
+import io.walrus.testing.Effort;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 final class PortFuzzTest {
 
     private static final MetadataCodec CODEC = new MetadataCodec();
-    private static final int ROUNDS = Boolean.getBoolean("walrus.thorough") ? 5_000 : 1_000;
+    private static final int ROUNDS = Effort.of(1_000, 5_000);
 
     /** What a document of that name is read as; a hello comes from anybody. */
     private record Message(String name, Class<?> type) {}

@@ -11,6 +11,7 @@ import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.raft.Members;
 import io.walrus.metadata.raft.replication.MemberThreads;
+import io.walrus.testing.Effort;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -39,7 +40,7 @@ final class PortTest {
     /** For what is to come: a busy machine makes a test slow, and never red. */
     private static final int WAIT_MILLIS = 60_000;
 
-    private static final int ROUNDS = Boolean.getBoolean("walrus.thorough") ? 20 : 5;
+    private static final int ROUNDS = Effort.of(5, 20);
 
     private final Vertx vertx = Vertx.vertx();
     private final List<MemberThreads> threads = new ArrayList<>();

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.testing.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -213,7 +214,7 @@ public final class BrowserPage implements AutoCloseable {
      * -Pthorough}.
      */
     public void photograph(Path file) throws IOException {
-        if (!Boolean.getBoolean("walrus.thorough")) {
+        if (!Effort.IS_THOROUGH) {
             return;
         }
         String picture =
