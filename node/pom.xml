@@ -273,7 +273,7 @@
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>fuzz-sources</id>
+            <id>shared-sources</id>
             <phase>generate-test-sources</phase>
             <goals>
               <goal>add-test-source</goal>
@@ -281,6 +281,7 @@
             <configuration>
               <sources>
                 <source>${project.basedir}/../client-sdk/src/fuzz/java</source>
+                <source>src/shared/java</source>
               </sources>
             </configuration>
           </execution>

@@ -70,9 +70,9 @@ public final class MemoryAudit implements AutoCloseable {
         return findings;
     }
 
-    /** Lets stopped nodes be collected, which would otherwise slow down every full collection. */
-    public void forgetStoppedNodes() {
-        nodes.values().removeIf(node -> node.isStopping);
+    /** Limits the audit to the nodes that are created from now on. */
+    public void forgetNodes() {
+        nodes.clear();
     }
 
     private static void addFindings(NodeMemory memory, Audited node, List<String> findings) {

@@ -2,8 +2,8 @@ package io.walrus.node.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.walrus.node.MemoryIsReturned;
 import io.walrus.node.task.NodeMemory.Use;
+import io.walrus.testing.MemoryIsReturned;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 

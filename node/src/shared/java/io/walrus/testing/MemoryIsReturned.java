@@ -1,10 +1,10 @@
-package io.walrus.it.cluster;
+package io.walrus.testing;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.walrus.node.task.MemoryAudit;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -20,7 +20,10 @@ public final class MemoryIsReturned
     private static final ExtensionContext.Namespace NAMESPACE =
             ExtensionContext.Namespace.create(MemoryIsReturned.class);
 
-    /** JUnit closes the audit with the class's store. */
+    /**
+     * JUnit closes the audit with the class's store. If it stayed open, it would keep every later
+     * node in memory, and run the garbage collector once more whenever one stops.
+     */
     @Override
     public void beforeAll(ExtensionContext context) {
         context.getStore(NAMESPACE).put(MemoryAudit.class, MemoryAudit.open());
@@ -29,10 +32,20 @@ public final class MemoryIsReturned
     @Override
     public void afterEach(ExtensionContext context) {
         MemoryAudit audit = context.getStore(NAMESPACE).get(MemoryAudit.class, MemoryAudit.class);
-        if (!audit.findings().isEmpty()) {
-            await().dontCatchUncaughtExceptions()
+        if (audit.findings().isEmpty()) {
+            return;
+        }
+        try {
+            await("all memory budgets at zero")
+                    .dontCatchUncaughtExceptions()
+                    .pollInSameThread()
+                    .pollInterval(Duration.ofMillis(10))
                     .atMost(Duration.ofMinutes(1))
-                    .untilAsserted(() -> assertThat(audit.findings()).isEmpty());
+                    .until(audit::findings, List::isEmpty);
+        } catch (RuntimeException leaked) {
+            // Later tests are not to blame.
+            audit.forgetNodes();
+            throw leaked;
         }
     }
 
