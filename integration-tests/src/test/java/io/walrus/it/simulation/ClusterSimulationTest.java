@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.LongStream;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -21,27 +21,17 @@ final class ClusterSimulationTest {
     private static final int COVERING_SEEDS = 12;
 
     private static final boolean ONLY_TIERED = Boolean.getBoolean("walrus.tiered");
-    private static final int REPORTED_MAX = 20;
 
     @Test
     @Tag("seeds")
     void everyRunKeepsItsPromisesAndRecovers() {
-        LongStream seeds =
-                Seeds.of(DEFAULT_SEEDS)
-                        .filter(seed -> !ONLY_TIERED || Simulation.isTiered(seed))
-                        .parallel();
-
         List<Simulation.Result> results =
-                ProductionLog.diverted(
-                        () -> seeds.mapToObj(seed -> Simulation.run(seed, Seeds.trace())).toList());
+                ProductionLog.diverted(ClusterSimulationTest::runUntilOneFails);
 
-        List<String> failed =
-                results.stream()
-                        .filter(result -> !result.failures().isEmpty())
-                        .map(ClusterSimulationTest::report)
-                        .toList();
-        assertThat(failed.subList(0, Math.min(failed.size(), REPORTED_MAX)))
-                .as("%d of %d runs failed", failed.size(), results.size())
+        assertThat(results)
+                .filteredOn(result -> !result.failures().isEmpty())
+                .map(ClusterSimulationTest::report)
+                .as("the failures in %d runs", results.size())
                 .isEmpty();
         assertThat(results)
                 .as("every run has clients at work")
@@ -84,6 +74,20 @@ final class ClusterSimulationTest {
             }
         }
         throw new AssertionError("no run has a Kafka consumer that joins its group");
+    }
+
+    private static List<Simulation.Result> runUntilOneFails() {
+        var hasFailed = new AtomicBoolean();
+        return Seeds.of(DEFAULT_SEEDS)
+                .parallel()
+                .filter(seed -> !hasFailed.get() && (!ONLY_TIERED || Simulation.isTiered(seed)))
+                .mapToObj(
+                        seed -> {
+                            Simulation.Result result = Simulation.run(seed, Seeds.trace());
+                            hasFailed.compareAndSet(false, !result.failures().isEmpty());
+                            return result;
+                        })
+                .toList();
     }
 
     private static List<String> traceOf(long seed) {
