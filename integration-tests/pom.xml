@@ -15,8 +15,6 @@
   <properties>
     <!-- Each test starts processes of its own. -->
     <surefire.forks>2</surefire.forks>
-    <!-- The package "upgrade" takes longest, so it starts first. The short tests of "api" come last. -->
-    <surefire.order>reversealphabetical</surefire.order>
     <maven.install.skip>true</maven.install.skip>
     <maven.source.skip>true</maven.source.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
@@ -253,6 +251,13 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>slow</id>
+      <properties>
+        <!-- The package "upgrade" takes longest, so it starts first. The short tests of "api" come last. -->
+        <surefire.order>reversealphabetical</surefire.order>
+      </properties>
+    </profile>
     <profile>
       <!-- Benchmarks beside references and peers; how to run them: node/docs/benchmarks.md. -->
       <id>bench</id>

@@ -6,12 +6,14 @@ import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.zip.GZIPInputStream;
 
 /** Which package of this module may use which, and which libraries. */
 @AnalyzeClasses(packages = "io.walrus", importOptions = ImportOption.DoNotIncludeTests.class)
+@ArchTag("slow")
 class ClientDependencyRulesTest {
 
     @ArchTest

@@ -27,6 +27,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class StreamsTest {
@@ -491,6 +492,7 @@ class StreamsTest {
     }
 
     @Test
+    @Tag("slow")
     void readerOfASegmentThatNeverComesFails() {
         WalrusClient client =
                 client(request -> new Reply.Err(ErrorCode.NO_SEGMENT, "1 to 1, asked for 9"));

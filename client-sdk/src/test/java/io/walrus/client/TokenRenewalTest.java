@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A server holds back the replies on its first connection, and reports a quota on the others. */
@@ -39,6 +40,7 @@ final class TokenRenewalTest {
     }
 
     @Test
+    @Tag("slow")
     void throttledConnectionSendsOnlyRenewalsUntilTheyAreAnswered() {
         int port =
                 vertx.createNetServer()

@@ -6,9 +6,11 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Which package of this module may use which. */
+@Tag("slow")
 final class MetadataDependencyRulesTest {
     private static final String RAFT = "io.walrus.metadata.raft..";
     private static final JavaClasses CLASSES =

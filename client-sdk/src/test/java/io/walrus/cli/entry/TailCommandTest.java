@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -213,6 +214,7 @@ public class TailCommandTest extends CliAtServer {
     }
 
     @Test
+    @Tag("slow")
     void aServerThatIsNotThereIsToldAtOnceEvenWhenFollowing() throws IOException {
         // The port stays bound, or the server of another test could take it while tail retries.
         try (var notListening = new Socket()) {

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * java -cp JAR:TEST_CLASS_PATH io.walrus.it.api.ReleasedApiTest integration-tests/src/test/resources/released/COMMIT/api.txt
  * </pre>
  */
+@Tag("slow")
 class ReleasedApiTest {
 
     private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));

@@ -24,9 +24,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Packages import only what {@link ModuleMap} allows. */
+@Tag("slow")
 class DependencyRulesTest {
 
     private static final JavaClasses CLASSES =

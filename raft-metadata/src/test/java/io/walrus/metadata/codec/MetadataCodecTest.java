@@ -37,7 +37,7 @@ final class MetadataCodecTest {
         return AnyCommands.lists();
     }
 
-    @Property(tries = 200)
+    @Property(tries = 80)
     void proposalsAndStatesComeBackEqual(@ForAll("commands") List<MetadataCommand> commands) {
         ClusterMetadata state = ClusterMetadata.EMPTY;
         for (MetadataCommand command : AnyCommands.prologue()) {

@@ -11,10 +11,12 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a metadata leader takes from its dead predecessor, on a clock that can be stopped. */
+@Tag("slow")
 final class NewLeaderTest {
     @TempDir Path directory;
     private Members members;

@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -198,6 +199,7 @@ class OneNodeWireTest {
     }
 
     @Test
+    @Tag("slow")
     void manyPipelinedPutsToManyTopicsKeepEachTopicsOrder() {
         for (int topic = 0; topic < 3; topic++) {
             client.ask("REGISTER t" + topic);

@@ -9,10 +9,12 @@ import io.walrus.node.operation.backup.BackupCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code walrus cluster accept-loss} against real nodes. */
+@Tag("slow")
 final class AcceptLossTest {
     @Test
     void getReportsAForcedLeaveUntilTheLossIsAccepted(@TempDir Path dir) throws IOException {

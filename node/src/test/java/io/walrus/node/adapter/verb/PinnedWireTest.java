@@ -16,10 +16,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Requests with the prefix FOR, sent to real nodes. */
+@Tag("slow")
 class PinnedWireTest {
 
     private static final String ONE_ENTRY = "1 \1\0\0\0x";

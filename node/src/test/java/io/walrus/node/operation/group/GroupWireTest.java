@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -127,6 +128,7 @@ class GroupWireTest {
     }
 
     @Test
+    @Tag("slow")
     void stateIsReadBackAfterARollover() {
         put("a", "b", "c", "d");
         List<Buffer> first = take(3, LONG);
