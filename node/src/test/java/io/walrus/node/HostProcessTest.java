@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -25,12 +26,15 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An embedded node leaves nothing in the process that hosts it. */
+/** An embedded node works until its process ends, and leaves nothing in that process. */
 @Tag("slow")
 class HostProcessTest {
 
@@ -39,6 +43,18 @@ class HostProcessTest {
     @Test
     void nodesLeaveNoThreadsSignalHandlersOrFilesBehind() throws Exception {
         Path outside = Files.createDirectory(dir.resolve("outside"));
+
+        run(Application.class, outside);
+
+        assertThat(outside).isEmptyDirectory();
+    }
+
+    @Test
+    void firstKafkaGroupIsServedWhileTheJvmShutsDown() throws Exception {
+        run(GroupAtShutdown.class, dir);
+    }
+
+    private void run(Class<?> main, Path outside) throws Exception {
         Path output = dir.resolve("output");
         String classPath =
                 Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
@@ -52,7 +68,7 @@ class HostProcessTest {
                                 "-Djava.io.tmpdir=" + outside,
                                 "-cp",
                                 classPath,
-                                Application.class.getName(),
+                                main.getName(),
                                 dir.toString())
                         .directory(outside.toFile())
                         .redirectErrorStream(true)
@@ -65,7 +81,41 @@ class HostProcessTest {
         }
 
         assertThat(child.exitValue()).as(Files.readString(output)).isZero();
-        assertThat(outside).isEmptyDirectory();
+    }
+
+    /** Exits with code 0 only if its shutdown hook can commit an offset. */
+    static final class GroupAtShutdown {
+        private GroupAtShutdown() {}
+
+        public static void main(String[] arguments) {
+            JsonObject config = config(Path.of(arguments[0], "data")).put("kafkaPort", 0);
+            var node = WalrusNode.create(Vertx.vertx(), NodeOptions.fromJson(config.encode()));
+            NodeFixture.await(node.start());
+            NodeFixture.await(node.client().register("orders"));
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> commitAndHalt(node)));
+            System.exit(1);
+        }
+
+        private static void commitAndHalt(WalrusNode node) {
+            var offsets = Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(0));
+            try (var admin =
+                    Admin.create(Map.of("bootstrap.servers", node.kafkaBootstrapServers()))) {
+                admin.alterConsumerGroupOffsets("billing", offsets)
+                        .all()
+                        .toCompletionStage()
+                        .toCompletableFuture()
+                        .join();
+            }
+            Runtime.getRuntime().halt(0);
+        }
+    }
+
+    private static JsonObject config(Path dataDir) {
+        return new JsonObject()
+                .put("dataDir", dataDir.toString())
+                .put("clientPort", 0)
+                .put("raftPort", 0)
+                .put("httpPort", 0);
     }
 
     /** Ends nodes in every possible way, and lists the threads after each. */
@@ -185,11 +235,7 @@ class HostProcessTest {
         }
 
         private JsonObject config(String name) {
-            return new JsonObject()
-                    .put("dataDir", dir.resolve(name).toString())
-                    .put("clientPort", 0)
-                    .put("raftPort", 0)
-                    .put("httpPort", 0);
+            return HostProcessTest.config(dir.resolve(name));
         }
 
         private static void write(WalrusNode node) {

@@ -1,6 +1,7 @@
 package io.walrus.it.cluster;
 
 import static io.walrus.it.kafka.KafkaClients.TIMEOUT;
+import static org.apache.kafka.common.protocol.Errors.UNKNOWN_SERVER_ERROR;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -24,7 +26,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
+import org.apache.kafka.common.errors.UnknownServerException;
 
 /**
  * An idempotent Kafka producer and a consumer group of each protocol, which run until the load is
@@ -46,6 +50,7 @@ public final class KafkaLoad implements AutoCloseable {
     private final List<Future<?>> tasks = new ArrayList<>();
     private volatile boolean isProducing = true;
     private volatile boolean isConsuming = true;
+    private volatile Callable<Boolean> isServerErrorExpected = () -> false;
 
     /**
      * @param pauseNanos the pause after each round of one record for every partition
@@ -61,7 +66,12 @@ public final class KafkaLoad implements AutoCloseable {
     public void start(int nodes) throws Exception {
         kafka.createTopic(TOPIC, PARTITIONS, nodes);
         tasks.add(threads.submit(this::produce));
-        members.forEach(member -> tasks.add(threads.submit(member::consume)));
+        members.forEach(member -> tasks.add(threads.submit(member)));
+    }
+
+    /** Replaces a consumer that gets {@code UNKNOWN_SERVER_ERROR} while the condition holds. */
+    public void expectServerErrorsIf(Callable<Boolean> condition) {
+        isServerErrorExpected = condition;
     }
 
     /** Returns the number of records that every partition has acknowledged. */
@@ -147,7 +157,7 @@ public final class KafkaLoad implements AutoCloseable {
     }
 
     /** The only member of a group that is named after its protocol. */
-    private final class Member {
+    private final class Member implements Callable<Member> {
         private final String protocol;
         private final long[] next = new long[PARTITIONS];
         private final AtomicLongArray committed = new AtomicLongArray(PARTITIONS);
@@ -161,7 +171,25 @@ public final class KafkaLoad implements AutoCloseable {
                     .allMatch(partition -> committed.get(partition) >= offset);
         }
 
-        void consume() {
+        @Override
+        public Member call() throws Exception {
+            while (isConsuming) {
+                try {
+                    consume();
+                } catch (KafkaException failed) {
+                    // The classic consumer keeps only the error's message.
+                    boolean isServerError =
+                            failed instanceof UnknownServerException
+                                    || failed.toString().contains(UNKNOWN_SERVER_ERROR.message());
+                    if (!isServerError || !isServerErrorExpected.call()) {
+                        throw failed;
+                    }
+                }
+            }
+            return this;
+        }
+
+        private void consume() {
             // Long fetches keep a consumer cheap while it has nothing to read.
             var settings =
                     Map.of(

@@ -119,10 +119,7 @@ class RollingUpgradeTest {
     @Test
     void fifthReleaseIsUpgradedAndRolledBackWithUsersAndTieredTopics() throws Exception {
         Path released = jarOf(Release.V0_4_0);
-        // A lighter load leaves the processors to the restarts and the checks between them.
-        pauseNanos = 5 * PAUSE_NANOS;
-        var environment = new HashMap<String, String>(NodesUnderTest.smallSegments(20, 10_000));
-        environment.put("WALRUS_MONITOR_CHECK_MS", "500");
+        Map<String, String> environment = useLighterLoad();
         environment.put(
                 "WALRUS_OBJECT_STORE", Files.createDirectory(dir.resolve("store")).toString());
         try (var nodes = FaultyCluster.startWithKafkaAndTokens(3, dir, environment, released);
@@ -153,8 +150,7 @@ class RollingUpgradeTest {
     @Tag("upgrades")
     void fourthReleaseIsUpgradedAndRolledBackWithOpenTransactions() throws Exception {
         Path released = jarOf(Release.V0_3_0);
-
-        try (var nodes = FaultyCluster.startWithKafkaAndTokens(3, dir, SMALL_SEGMENTS, released);
+        try (var nodes = FaultyCluster.startWithKafkaAndTokens(3, dir, useLighterLoad(), released);
                 var transactions = new TransactionsAfterUpgrade(nodes)) {
             cluster = nodes;
             Files.writeString(dir.resolve("token"), nodes.token());
@@ -196,6 +192,7 @@ class RollingUpgradeTest {
                                 0)) {
             cluster = nodes;
             cluster.unsetForCurrentBuild("WALRUS_REBALANCE_RATE");
+            kafka.expectServerErrorsIf(this::hasGotFirstGroupWhileStopping);
             kafka.start(3);
             awaitClients.add(() -> kafka.awaitProgress(1));
             // Deleting a cursor raises the feature level to 8.
@@ -235,6 +232,28 @@ class RollingUpgradeTest {
             upgradeAndAddReplicas();
             cluster.passed();
         }
+    }
+
+    /**
+     * Leaves the processors to the restarts and the checks between them, and returns the nodes'
+     * settings for that load.
+     */
+    private Map<String, String> useLighterLoad() {
+        pauseNanos = 5 * PAUSE_NANOS;
+        var environment = new HashMap<String, String>(NodesUnderTest.smallSegments(20, 10_000));
+        environment.put("WALRUS_MONITOR_CHECK_MS", "500");
+        return environment;
+    }
+
+    /** Up to 0.4.0, such a node fails every request for a Kafka group until it has stopped. */
+    private boolean hasGotFirstGroupWhileStopping() throws IOException {
+        for (int node : cluster.ids()) {
+            String log = Files.readString(dir.resolve("node" + node + ".log"));
+            if (log.contains("IllegalStateException: Shutdown in progress")) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void addTransactionsAndCompaction(

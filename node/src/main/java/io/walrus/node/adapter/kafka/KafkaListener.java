@@ -32,6 +32,7 @@ import java.util.random.RandomGenerator;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
+import org.apache.kafka.server.metrics.KafkaYammerMetrics;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,6 +76,8 @@ public final class KafkaListener implements KafkaFrontEnd {
     public void prepare() {
         Objects.requireNonNull(ApiKeys.PRODUCE);
         Objects.requireNonNull(Errors.NONE);
+        // This class adds a shutdown hook, which would fail in a node that is already stopping.
+        Objects.requireNonNull(KafkaYammerMetrics.INSTANCE);
         Codecs.advice().ifPresent(advice -> LOG.log(System.Logger.Level.WARNING, advice));
     }
 
