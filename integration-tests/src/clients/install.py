@@ -105,12 +105,18 @@ def toxiproxy() -> Path:
 
 
 def librdkafka_tests() -> Path:
-    """Builds librdkafka from the source in Confluent's npm package, and returns the directory of its tests."""
+    """Builds librdkafka from the source in Confluent's npm package, and returns the directory of its tests.
+
+    With the consumer protocol, test 0118 passes only if its first consumer joins first, so the second must wait for it.
+    """
     for tool in ("npm", "make", "cc", "c++"):
         require(tool, "librdkafka")
     package = f"@confluentinc/kafka-javascript@{VERSIONS['suites']['@confluentinc/kafka-javascript']}"
+    await_first = ("while (!test_consumer_group_protocol_classic() \\&\\& !rebalances) "
+                   "exp_msg_cnt_c1_pre -= test_consumer_poll_once(c1, NULL, 100);")
     return install("suite-librdkafka", [
         ["npm", "pack", package], ["sh", "-c", "tar xzf *.tgz --strip-components=3 package/deps/librdkafka"],
+        ["sed", "-i.orig", f"s/test_consumer_subscribe(c1, topic);/& {await_first}/", "tests/0118-commit_rebalance.c"],
         ["./configure", "--no-download", "--disable-curl", "--disable-gssapi", "--disable-optimization",
          "--disable-debug-symbols"],
         ["make", "-j2", "libs"], ["make", "-j2", "-C", "tests", "build"]]) / "tests"

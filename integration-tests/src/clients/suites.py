@@ -205,7 +205,7 @@ class Librdkafka(Suite):
     concurrent_tests = 5
     timeout_seconds = 600
     # These saturate the brokers, measure time, or subscribe to the topics of other tests.
-    exclusive_tests = ("0005", "0011", "0033", "0038", "0045", "0127")
+    exclusive_tests = ("0005", "0011", "0033", "0038", "0045", "0077", "0127")
     share_groups = False
     # A failed subtest ends its test, so the subtests of these run one by one.
     SPLIT = ("0081", "0103", "0113", "0137")
