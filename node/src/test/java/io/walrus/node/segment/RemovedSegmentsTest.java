@@ -2,6 +2,7 @@ package io.walrus.node.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.NodeMetadata;
@@ -158,15 +159,31 @@ class RemovedSegmentsTest {
         assertThat(numbers()).containsExactly(1, 2, 3, 4);
     }
 
+    /** A node that installs a snapshot of the metadata skips the views in between. */
+    @Test
+    void topicThatIsFirstSeenAfterItsRemovalIsSwept() {
+        RemovedSegments removed = startingWith(ClusterMetadata.EMPTY);
+        decide();
+        assertThat(numbers()).containsExactly(1, 2, 3, 4);
+
+        removed.onChange(ViewChange.whole(metadata.view()));
+
+        assertThat(numbers()).containsExactly(3, 4);
+    }
+
     /** As a node makes them at its start. */
     private RemovedSegments removedSegments() {
+        return startingWith(metadata.view());
+    }
+
+    private RemovedSegments startingWith(ClusterMetadata view) {
         var removed =
                 new RemovedSegments(
                         open.store(),
                         new OneReplica(open.store()),
                         new DeletionQueue(open.store(), new ManualScheduler(), () -> true),
                         System::nanoTime);
-        removed.onChange(ViewChange.whole(metadata.view()));
+        removed.onChange(ViewChange.whole(view));
         return removed;
     }
 
