@@ -15,11 +15,13 @@ import io.walrus.wal.file.FileHandleCache;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.file.WriteBuffers;
 import io.walrus.wal.format.FileHeader;
+import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.recovery.LogRecovery;
 import io.walrus.wal.recovery.RecoveredStream;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
@@ -115,6 +117,18 @@ final class RecoveredLog implements Closeable {
     /** Whether a running log has created a file since its shared files were read. */
     boolean isNewerThanSharedFiles(FileHeader header) {
         return header.createdMillis() >= openedMillis;
+    }
+
+    /** A running log may write a new file's header between two of the recovery's reads. */
+    boolean hasHeaderNow(StreamRecord stream, StreamFile file) throws IOException {
+        try (DiskFile opened = overlay.openReadOnly(file.path())) {
+            ByteBuffer bytes = LittleEndian.allocate(FileHeader.BYTES);
+            opened.read(0, bytes);
+            FileHeader header = FileHeader.read(bytes.flip(), 0);
+            return header != null && header.streamId() == stream.id() && header.seq() == file.seq();
+        } catch (NoSuchFileException removed) {
+            return false;
+        }
     }
 
     private void replayJournal(Findings findings) throws IOException {

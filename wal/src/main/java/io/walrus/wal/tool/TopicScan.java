@@ -138,6 +138,11 @@ final class TopicScan {
     }
 
     private void read(RecoveredFile file, boolean last, FrameVisitor visitor) throws IOException {
+        if (file.header() == null && log.hasHeaderNow(topic.stream(), file.file())) {
+            findings.note(file.path(), 0, "the running log started this file during the scan");
+            stop();
+            return;
+        }
         if (file.damaged()) {
             damaged(
                     file.path(),

@@ -1,9 +1,12 @@
 package io.walrus.wal.sim;
 
 import io.walrus.wal.disk.Disk;
+import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.disk.Mappings;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
 import java.util.function.IntSupplier;
 
 /** Disks that behave like another one but for a single method. */
@@ -32,19 +35,45 @@ public final class ChangedDisk {
                 });
     }
 
+    /** Runs the action before each read through a read-only handle of the file. */
+    public static Disk beforeReadsOf(Disk disk, Path file, Callable<?> action) {
+        Change beforeRead =
+                (arguments, read) -> {
+                    action.call();
+                    return read.call();
+                };
+        return changing(
+                Disk.class,
+                disk,
+                "openReadOnly",
+                (arguments, open) ->
+                        file.equals(arguments[0])
+                                ? changing(DiskFile.class, open.call(), "read", beforeRead)
+                                : open.call());
+    }
+
     private static Disk returning(Disk disk, String name, Object result) {
-        return (Disk)
+        return changing(Disk.class, disk, name, (arguments, original) -> result);
+    }
+
+    private interface Change {
+        Object apply(Object[] arguments, Callable<Object> original) throws Exception;
+    }
+
+    private static <T> T changing(Class<T> type, Object target, String name, Change change) {
+        return type.cast(
                 Proxy.newProxyInstance(
-                        Disk.class.getClassLoader(),
-                        new Class<?>[] {Disk.class},
+                        type.getClassLoader(),
+                        new Class<?>[] {type},
                         (proxy, method, arguments) -> {
+                            Callable<Object> original = () -> method.invoke(target, arguments);
                             try {
                                 return method.getName().equals(name)
-                                        ? result
-                                        : method.invoke(disk, arguments);
+                                        ? change.apply(arguments, original)
+                                        : original.call();
                             } catch (InvocationTargetException thrown) {
                                 throw thrown.getCause();
                             }
-                        });
+                        }));
     }
 }

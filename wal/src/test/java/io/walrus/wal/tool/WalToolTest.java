@@ -9,6 +9,7 @@ import io.walrus.wal.Wal;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.RealDisk;
+import io.walrus.wal.sim.ChangedDisk;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.ByteArrayOutputStream;
@@ -28,6 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -343,6 +346,30 @@ class WalToolTest {
                 Files.copy(path, to.resolve(from.relativize(path)));
             }
         }
+    }
+
+    @Test
+    void fileThatGetsItsHeaderBetweenAnyTwoReadsIsNotDamaged() throws IOException {
+        try (Wal wal = Wal.open(options())) {
+            wal.append("live", utf8("entry"));
+        }
+        Path file = file("streams/0000000000000003");
+        byte[] written = Files.readAllBytes(file);
+        var readsLeft = new AtomicInteger();
+        Callable<Path> writer =
+                () -> readsLeft.decrementAndGet() == 0 ? Files.write(file, written) : file;
+        Disk disk = ChangedDisk.beforeReadsOf(new RealDisk(), file, writer);
+
+        int read = 0;
+        while (readsLeft.get() <= 0) {
+            Files.write(file, new byte[written.length]);
+            readsLeft.set(++read);
+
+            int code = run(disk, "verify", log());
+
+            assertThat(code).as("before read %d: %s", read, out + err).isEqualTo(WalTool.FINE);
+        }
+        assertThat(read).isGreaterThan(3);
     }
 
     static Stream<WalOptions> waysToWrite() {
