@@ -84,11 +84,12 @@ def franz_go_tests_for_crashes(sources: Path) -> Path:
 
     The client reports ErrGroupSession when it loses its coordinator, and then rejoins by itself. It also gives up on
     a request if FindCoordinator is refused a connection twice in a row, as happens when it picks a dead broker and
-    then that broker's seed address. The dialer therefore returns an error that the client retries.
+    then that broker's seed address. The dialer therefore returns an error that the client retries. It must still be a
+    dial error, or the client would keep its dead coordinator until that node is back.
     """
     dialer = ("Dialer(func(ctx context.Context, network, host string) (net.Conn, error) { "
               "c, err := new(net.Dialer).DialContext(ctx, network, host); "
-              "if err != nil { return nil, net.ErrClosed }; return c, nil }),")
+              r'if err != nil { return nil, \&net.OpError{Op: "dial", Err: net.ErrClosed} }; return c, nil }),')
     others = ("slices.DeleteFunc(&, func(e FetchError) bool "
               "{ _, rejoins := e.Err.(*ErrGroupSession); return rejoins })")
     return install("franz-go-for-crashes", [
