@@ -1,8 +1,12 @@
 package io.walrus.wal.recovery;
 
+import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FileHeader;
+import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.format.PreallocationMark;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
@@ -36,5 +40,12 @@ public record RecoveredFile(
 
     public Path path() {
         return file.path();
+    }
+
+    /** Returns null if the file has no valid header. */
+    public static FileHeader headerIn(DiskFile file) throws IOException {
+        ByteBuffer bytes = LittleEndian.allocate(FileHeader.BYTES);
+        file.read(0, bytes);
+        return FileHeader.read(bytes.flip(), 0);
     }
 }

@@ -161,7 +161,7 @@ final class ReplayTarget implements AutoCloseable {
      * A file of that name with another salt; one without a header becomes the one that is meant.
      */
     private static boolean isAnothers(DiskFile file, FileHeader header) throws IOException {
-        FileHeader found = headerIn(file);
+        FileHeader found = RecoveredFile.headerIn(file);
         if (found != null) {
             return found.salt() != header.salt();
         }
@@ -170,13 +170,6 @@ final class ReplayTarget implements AutoCloseable {
         }
         writeHeader(file, header);
         return false;
-    }
-
-    /** What a stream's file starts with; null if that is no header. */
-    static FileHeader headerIn(DiskFile file) throws IOException {
-        ByteBuffer bytes = LittleEndian.allocate(FileHeader.BYTES);
-        file.read(0, bytes);
-        return FileHeader.read(bytes.flip(), 0);
     }
 
     private static void writeHeader(DiskFile file, FileHeader header) throws IOException {

@@ -155,7 +155,7 @@ final class StreamRecovery {
                     streamFile, null, FileHeader.Mark.NONE, size, true, true, true);
         }
         FileHeader rebuilt = new HeaderlessFile(file, record.id()).headerByFirstFrame(seq);
-        if (rebuilt != null && isOurs(ReplayTarget.headerIn(file), seq)) {
+        if (rebuilt != null && isOurs(RecoveredFile.headerIn(file), seq)) {
             // Another process is writing the file: it began it since the header was read.
             return open(path, file, seq);
         }

@@ -91,7 +91,7 @@ final class TailReplay {
 
     /** A power cut may have taken the file's header, and then what it began with. */
     private static boolean isThat(DiskFile file, FileHeader owner) throws IOException {
-        FileHeader found = ReplayTarget.headerIn(file);
+        FileHeader found = RecoveredFile.headerIn(file);
         return found != null && found.salt() == owner.salt();
     }
 }

@@ -15,13 +15,12 @@ import io.walrus.wal.file.FileHandleCache;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.file.WriteBuffers;
 import io.walrus.wal.format.FileHeader;
-import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.recovery.LogRecovery;
+import io.walrus.wal.recovery.RecoveredFile;
 import io.walrus.wal.recovery.RecoveredStream;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
@@ -122,9 +121,7 @@ final class RecoveredLog implements Closeable {
     /** A running log may write a new file's header between two of the recovery's reads. */
     boolean hasHeaderNow(StreamRecord stream, StreamFile file) throws IOException {
         try (DiskFile opened = overlay.openReadOnly(file.path())) {
-            ByteBuffer bytes = LittleEndian.allocate(FileHeader.BYTES);
-            opened.read(0, bytes);
-            FileHeader header = FileHeader.read(bytes.flip(), 0);
+            FileHeader header = RecoveredFile.headerIn(opened);
             return header != null && header.streamId() == stream.id() && header.seq() == file.seq();
         } catch (NoSuchFileException removed) {
             return false;
