@@ -32,11 +32,10 @@ import java.util.concurrent.CompletionStage;
  * <tr><td>9</td><td>Segments that an operator has given up, restores into a cluster that is in
  * use, and compressed and compacted segments.</td></tr>
  * <tr><td>10</td><td>The formats that are new in version 0.4.0, such as batches that are stored whole.</td></tr>
+ * <tr><td>11</td><td>The formats that are new in version 0.5.0, such as claims on the object store.</td></tr>
  * </table>
  *
- * <p>These levels are released, so no format may be added to them. All new formats of version 0.5.0
- * share level 11. Add that level with the first of them, because a level that enables nothing would
- * only prevent a downgrade.
+ * <p>The levels up to 10 are released, so no format may be added to them.
  */
 public final class FeatureLevel {
     /** The level of the first release. */
@@ -75,8 +74,11 @@ public final class FeatureLevel {
     /** Every format that is new in version 0.4.0. */
     public static final int SAFEGUARDS = 10;
 
+    /** Every format that is new in version 0.5.0. */
+    public static final int OWNERSHIP = 11;
+
     /** The highest level that this release supports. */
-    public static final int NEWEST = 10;
+    public static final int NEWEST = 11;
 
     private FeatureLevel() {}
 

@@ -65,7 +65,11 @@ public record UpgradeStatus(
                     new Level(
                             FeatureLevel.SAFEGUARDS,
                             "tiered storage, users, ACLs and quotas, batches that stay compressed, descriptions of sealed segments, merging old segments, announcing added listeners, exact detection of transactions that have lost a part, removing read segments that end in a marker, and a separate pause for each backup",
-                            "0.4.0"));
+                            "0.4.0"),
+                    new Level(
+                            FeatureLevel.OWNERSHIP,
+                            "protecting the object store from copies of the cluster, and attaching topics from an object store",
+                            "0.5.0"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {
         var supported = new TreeMap<Integer, Integer>();
