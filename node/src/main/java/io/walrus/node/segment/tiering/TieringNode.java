@@ -67,6 +67,11 @@ public record TieringNode(
         return leader == self.nodeId() || (!liveNodes.get().contains(leader) && isFirstLive());
     }
 
+    /** Returns whether the cluster may change the store, because no copy of it does so too. */
+    boolean isSoleOwner() {
+        return true;
+    }
+
     <T> CompletionStage<T> call(RemoteStore.Call<T> call) {
         return store.remote().call(Lane.BACKGROUND, call);
     }
