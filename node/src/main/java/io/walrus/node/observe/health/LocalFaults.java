@@ -6,6 +6,7 @@ import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.remote.FailingWork;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.TopicFailure;
@@ -32,14 +33,33 @@ public final class LocalFaults {
         add(faults, HealthCode.ENTRIES_UNREADABLE, node, only(damage, true));
         add(faults, HealthCode.REPLICAS_DAMAGED, node, only(damage, false));
         Optional<String> storeProblem = store.remote().problem();
-        storeProblem.ifPresent(
-                why -> faults.add(HealthReason.of(HealthCode.OBJECT_STORE_UNUSABLE, node, why)));
+        ofObjectStore(node, store.remote()).ifPresent(faults::add);
         List<TopicFailure> stuck =
                 plane.failingRequests()
                         .stuck(topic -> storeProblem.isPresent() && isOffloaded(view, topic));
         add(faults, HealthCode.REQUESTS_FAILING, node, stuck);
         add(faults, HealthCode.COMPACTION_STALLED, node, named(plane.cleaner().stuck()));
         return faults;
+    }
+
+    /** A store that fails a probe explains all the work that fails. */
+    public static Optional<HealthReason> ofObjectStore(int node, RemoteStore remote) {
+        return remote.problem()
+                .map(why -> HealthReason.of(HealthCode.OBJECT_STORE_UNUSABLE, node, why))
+                .or(
+                        () ->
+                                remote.failingWork().current().stream()
+                                        .findFirst()
+                                        .map(first -> reasonOf(node, first)));
+    }
+
+    private static HealthReason reasonOf(int node, FailingWork.Failure failure) {
+        return new HealthReason(
+                HealthCode.OBJECT_STORE_UNUSABLE,
+                node,
+                1,
+                failure.work().partition(),
+                failure.message());
     }
 
     /** Returns what is wrong with a node's use of the object store, although no client notices. */

@@ -10,7 +10,6 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Reason;
-import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.segment.retention.FutureDates;
 import io.walrus.node.storage.format.StoredSegment;
@@ -18,8 +17,6 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.task.ClusterClock;
-import io.walrus.node.task.FailureLog;
-import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
@@ -69,8 +66,7 @@ final class Folder {
     private final PartitionTurns turns;
     private final FutureDates futureDates;
     private final SerialTask rounds = new SerialTask(this::takeNextTurn);
-    private final FailureLog failures =
-            new FailureLog(() -> "folding or unfolding offloaded segments");
+    private final JobOutcomes outcomes;
     private final Map<String, Progress> partitions = new HashMap<>();
     private volatile boolean isStopped;
 
@@ -84,6 +80,7 @@ final class Folder {
         this.old = old;
         this.pausedMillis = pausedMillis;
         this.turns = new PartitionTurns(node, rounds::request);
+        this.outcomes = new JobOutcomes(node, "folding or unfolding segments of", "a topic");
         this.futureDates = new FutureDates(node.store().clock());
     }
 
@@ -150,7 +147,8 @@ final class Folder {
         } else if (isResponsibleFor(topic)) {
             work = oneByOne(runsOf(topic, progress), run -> fold(topic, run));
         }
-        return work.thenRun(progress.retries::succeeded);
+        return work.thenRun(progress.retries::succeeded)
+                .thenRun(() -> outcomes.succeeded(topic.name(), topic.name()));
     }
 
     /** The leader would change with each rollover, and two nodes would then fold the same runs. */
@@ -250,7 +248,6 @@ final class Folder {
                                 throw Reason.CHANGED.refusal(
                                         "the upload of a manifest could not begin");
                             }
-                            failures.succeeded();
                         });
     }
 
@@ -258,8 +255,7 @@ final class Folder {
         var id = new SegmentId(topic.name(), segment.number());
         String key = segment.remote().orElseThrow().key();
         return manifestOf(topic, segment)
-                .thenCompose(manifest -> node.apply(manifest.unfolding(id, key)))
-                .thenRun(failures::succeeded);
+                .thenCompose(manifest -> node.apply(manifest.unfolding(id, key)));
     }
 
     private CompletionStage<Manifest> manifestOf(TopicMetadata topic, SegmentMetadata segment) {
@@ -284,15 +280,14 @@ final class Folder {
                         });
     }
 
-    /** A single failure is not logged, since another node may just have been first. */
     private CompletionStage<Void> failed(
             TopicMetadata topic, Progress progress, Throwable failure) {
-        OutOfMemory.check(failure);
-        if (progress.retries.isFailing()
-                && !isStopped
-                && !Refusals.from(failure).is(Reason.CHANGED)) {
-            failures.failed(topic.name() + ": " + Refusals.of(failure).message());
-        }
+        String name = topic.name();
+        outcomes.failed(
+                name,
+                name,
+                () -> !isStopped && node.view().topic(name).filter(this::mayHaveWork).isPresent(),
+                failure);
         progress.retries.failed();
         return DONE;
     }

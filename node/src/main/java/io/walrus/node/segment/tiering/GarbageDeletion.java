@@ -4,7 +4,6 @@ import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
@@ -42,7 +41,7 @@ public final class GarbageDeletion {
     private final RetryPause pause;
     private final Ticker ticker = new Ticker(this::tick);
     private final SerialTask rounds = new SerialTask(this::deleteDue);
-    private final FailureLog failures = new FailureLog(() -> "deleting unused objects");
+    private final JobOutcomes outcomes;
 
     /** When each key may be deleted. The delay counts from when this node first saw it. */
     private final Map<String, Long> dueMillis = new HashMap<>();
@@ -57,6 +56,7 @@ public final class GarbageDeletion {
     GarbageDeletion(TieringNode node) {
         this.node = node;
         this.pause = new RetryPause(node);
+        this.outcomes = new JobOutcomes(node, "deleting", "unused objects");
     }
 
     Ticker ticker() {
@@ -152,7 +152,14 @@ public final class GarbageDeletion {
                 tiering.garbage().get(key) == Tiering.Garbage.EXPIRED_WITH_PIECES
                         ? ExpiredPieces.of(node, key)
                         : CompletableFuture.completedStage(List.of());
-        return pieces.thenCompose(listed -> deleteWithPieces(key, listed, deleted));
+        return outcomes.attempt(
+                key,
+                "",
+                () ->
+                        !isStopped
+                                && node.tiering().garbage().containsKey(key)
+                                && node.tiering().owns(key),
+                () -> pieces.thenCompose(listed -> deleteWithPieces(key, listed, deleted)));
     }
 
     /** The manifest goes last, so that a retry need not search for its pieces. */
@@ -179,10 +186,8 @@ public final class GarbageDeletion {
     private void record(@Nullable Throwable failure) {
         if (failure == null) {
             pause.succeeded();
-            failures.succeeded();
         } else if (!isStopped) {
             pause.failed();
-            failures.failed(Refusals.of(failure).message());
         }
     }
 

@@ -9,12 +9,10 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
-import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.retention.FutureDates;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.task.ClusterClock;
-import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Ticker;
 import java.util.HashMap;
@@ -49,13 +47,14 @@ final class LocalRetention {
     private final RetryPause pause;
     private final FutureDates futureDates;
     private final SerialTask rounds = new SerialTask(this::offloadNext);
-    private final FailureLog failures = new FailureLog(() -> "offloading a segment");
+    private final JobOutcomes outcomes;
 
     LocalRetention(TieringNode node, Transfers transfers) {
         this.node = node;
         this.transfers = transfers;
         this.turns = new PartitionTurns(node, rounds::request);
         this.pause = new RetryPause(node);
+        this.outcomes = new JobOutcomes(node, "offloading a segment of", "a topic");
         this.futureDates = new FutureDates(node.store().clock());
     }
 
@@ -137,9 +136,8 @@ final class LocalRetention {
             return CompletableFuture.completedStage(null);
         }
         rounds.request();
-        return CompletableFuture.completedStage(partition)
-                .thenCompose(this::takeTurn)
-                .exceptionally(failure -> failed(partition, failure))
+        return outcomes.attempt(partition, () -> isWanted(partition), () -> takeTurn(partition))
+                .exceptionally(failure -> failed())
                 .thenAccept(millis -> turns.after(partition, millis));
     }
 
@@ -193,7 +191,6 @@ final class LocalRetention {
     /** The segment or the settings may have changed while the object was being read. */
     private CompletionStage<Long> decide(String partition, SegmentMetadata row, boolean isIntact) {
         pause.succeeded();
-        failures.succeeded();
         if (!planFor(node.view(), partition)
                 .due()
                 .flatMap(SegmentMetadata::remote)
@@ -218,11 +215,12 @@ final class LocalRetention {
                 .thenApply(outcome -> outcome.isApplied() ? 0 : RETRY_MILLIS);
     }
 
-    private long failed(String partition, Throwable failure) {
+    private boolean isWanted(String partition) {
+        return !transfers.isStopped() && planFor(node.view(), partition).due().isPresent();
+    }
+
+    private long failed() {
         pause.failed();
-        if (!transfers.isStopped() && node.view().topic(partition).isPresent()) {
-            failures.failed(partition + ": " + Refusals.of(failure).message());
-        }
         return RETRY_MILLIS;
     }
 }

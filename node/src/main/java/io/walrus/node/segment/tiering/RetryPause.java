@@ -1,7 +1,8 @@
 package io.walrus.node.segment.tiering;
 
 /**
- * A pause that doubles while an operation keeps failing. Thread-safe; the lock guards both times.
+ * A pause that doubles while an operation keeps failing. The job must also report its attempts to
+ * {@link JobOutcomes}, so that health shows them. Thread-safe; the lock guards both times.
  */
 final class RetryPause {
 

@@ -5,10 +5,8 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
-import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
-import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stages;
@@ -60,7 +58,7 @@ final class Uploader {
     private final Transfers transfers;
     private final PartitionTurns turns;
     private final SerialTask rounds = new SerialTask(this::startDue);
-    private final FailureLog failures = new FailureLog(() -> "uploading a sealed segment");
+    private final JobOutcomes outcomes;
     private final Map<String, Map<StoredSegment, Candidate>> waiting = new HashMap<>();
 
     /** The running uploads, each with the memory for its buffers. */
@@ -74,6 +72,7 @@ final class Uploader {
         this.store = node.store();
         this.uploads = uploads;
         this.transfers = transfers;
+        this.outcomes = new JobOutcomes(node, "uploading", "a sealed segment");
         this.turns = new PartitionTurns(node, rounds::request);
     }
 
@@ -234,17 +233,20 @@ final class Uploader {
         StoredSegment segment = candidate.segment();
         String partition = segment.topic().name();
         if (isPublished) {
-            failures.succeeded();
+            outcomes.succeeded(segment.toString(), partition);
         } else {
             candidate.pause().failed();
         }
+        if (failure != null) {
+            outcomes.failed(segment.toString(), partition, () -> isWanted(segment), failure);
+        }
         running.remove(segment);
         turns.after(partition, 0);
-        if (failure != null
-                && !transfers.isStopped()
-                && pendingIn(node.view(), partition).contains(segment)) {
-            failures.failed(segment + ": " + Refusals.of(failure).message());
-        }
         rounds.request();
+    }
+
+    private boolean isWanted(StoredSegment segment) {
+        return !transfers.isStopped()
+                && pendingIn(node.view(), segment.topic().name()).contains(segment);
     }
 }

@@ -13,6 +13,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.remote.ObjectKey;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Ticker;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -145,8 +147,10 @@ public final class Uploads {
 
     static void requireIntact(String key, boolean isIntact) {
         if (!isIntact) {
-            throw new IllegalStateException(
-                    "the object store did not return the bytes that were just written to " + key);
+            throw new CompletionException(
+                    new IOException(
+                            "the object store did not return the bytes that were just written to "
+                                    + key));
         }
     }
 

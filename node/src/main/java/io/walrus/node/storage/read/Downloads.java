@@ -2,6 +2,7 @@ package io.walrus.node.storage.read;
 
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.remote.FailingWork;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.DirectBuffers;
 import io.walrus.node.task.EscapingLogger;
@@ -51,6 +52,9 @@ final class Downloads {
     private static final long LATE_MILLIS = 3_000;
 
     private static final long RETRY_MILLIS = 250;
+
+    /** Health reports a failed download until no reader has retried it for this long. */
+    private static final long WANTED_MILLIS = 5_000;
 
     /** How long a range is protected from eviction, after its arrival and after its first read. */
     private static final long TURN_MILLIS = 1_500;
@@ -385,14 +389,26 @@ final class Downloads {
     }
 
     private void start(Slot slot) {
+        ObjectRange.Id id = slot.range.id();
+        var work =
+                new FailingWork.Work("downloading", id.key() + " from byte " + id.position(), "");
         Stages.onComplete(
                 slot.range.download(
                         remote, Objects.requireNonNull(slot.content), new TimeSlice(scheduler)),
-                found -> end(slot, found.orElse(null), null),
+                found -> {
+                    remote.failingWork().succeeded(work);
+                    end(slot, found.orElse(null), null);
+                },
                 failure -> {
                     OutOfMemory.check(failure);
+                    long now = nowMillis();
+                    remote.failingWork().failed(work, failure, now, () -> isWanted(id, now));
                     end(slot, null, logged(failure));
                 });
+    }
+
+    private synchronized boolean isWanted(ObjectRange.Id id, long failedMillis) {
+        return slots.containsKey(id) || nowMillis() - failedMillis < WANTED_MILLIS;
     }
 
     /** Returns the text for readers, who must not learn the store's location from the cause. */

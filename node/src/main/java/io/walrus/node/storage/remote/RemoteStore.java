@@ -60,6 +60,7 @@ public final class RemoteStore {
     private volatile Optional<Setup> setup = Optional.empty();
     private volatile boolean isClosed;
     private final StoreWatch watch = new StoreWatch();
+    private final FailingWork failingWork = new FailingWork();
     private final Map<String, ObjectStore> opened = new ConcurrentHashMap<>();
 
     /** Uses the setup for all later calls. It waits for a store that is being opened. */
@@ -107,6 +108,10 @@ public final class RemoteStore {
     /** Returns why the store cannot be used, if it is down, slow or refusing. */
     public Optional<String> problem() {
         return watch.problem();
+    }
+
+    public FailingWork failingWork() {
+        return failingWork;
     }
 
     /** Returns whether the store has stopped answering, so that reads should fail at once. */
@@ -200,18 +205,21 @@ public final class RemoteStore {
     }
 
     private <T> CompletionStage<T> submit(Lane lane, StoreWatch.Request<T> work) {
+        watch.queued(lane);
         try {
             return CompletableFuture.supplyAsync(
-                    () -> run(work),
+                    () -> run(lane, work),
                     setup.orElseThrow(RejectedExecutionException::new).threads().apply(lane));
         } catch (RejectedExecutionException full) {
+            watch.dequeued(lane);
             return CompletableFuture.failedFuture(
                     new IOException(
                             "this node cannot queue more requests to the object store; try again later"));
         }
     }
 
-    private <T> T run(StoreWatch.Request<T> work) {
+    private <T> T run(Lane lane, StoreWatch.Request<T> work) {
+        watch.dequeued(lane);
         if (isClosed) {
             throw new CompletionException(new IOException("the node is stopping"));
         }

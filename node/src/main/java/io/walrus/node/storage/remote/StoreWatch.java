@@ -28,6 +28,10 @@ final class StoreWatch {
         T send() throws IOException;
     }
 
+    /** The calls that wait for a thread, and the time since which none of them has got one. */
+    private record Backlog(int calls, long sinceNanos) {}
+
+    private final Map<RemoteStore.Lane, Backlog> backlogs = new EnumMap<>(RemoteStore.Lane.class);
     private final Map<Access, String> faults = new EnumMap<>(Access.class);
 
     /** When each request in flight began. There is at most one for each thread. */
@@ -48,6 +52,22 @@ final class StoreWatch {
         clockNanos = clock;
         endedNanos = clock.getAsLong();
         onFault = listener;
+    }
+
+    synchronized void queued(RemoteStore.Lane lane) {
+        backlogs.merge(
+                lane,
+                new Backlog(1, clockNanos.getAsLong()),
+                (old, one) -> new Backlog(old.calls() + 1, old.sinceNanos()));
+    }
+
+    synchronized void dequeued(RemoteStore.Lane lane) {
+        backlogs.computeIfPresent(
+                lane,
+                (same, old) ->
+                        old.calls() == 1
+                                ? null
+                                : new Backlog(old.calls() - 1, clockNanos.getAsLong()));
     }
 
     /** Sends a request whose success ends the fault of its kind. */
@@ -103,7 +123,8 @@ final class StoreWatch {
     }
 
     synchronized Optional<String> problem() {
-        if (!startNanos.isEmpty() && isSlow(startNanos.get(0))) {
+        if ((!startNanos.isEmpty() && isSlow(startNanos.get(0)))
+                || backlogs.values().stream().anyMatch(backlog -> isSlow(backlog.sinceNanos()))) {
             return Optional.of("a request has had no answer for more than " + SLOW_SECONDS + " s");
         }
         Optional<String> read = faultOf(Access.READ);

@@ -1,0 +1,86 @@
+package io.walrus.node.storage.remote;
+
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The work for the object store whose latest attempt has failed, which health reports. A store may
+ * answer a probe and still refuse a large object or one prefix, so a failure ends only when the
+ * same work succeeds or is no longer wanted.
+ *
+ * <p>Thread-safe. Callers must hold no lock, because the methods ask whether work is wanted.
+ */
+public final class FailingWork {
+
+    /**
+     * One failure is enough for health, and work that is left out reports again when it retries.
+     */
+    private static final int FAILURES_MAX = 64;
+
+    /** Failures that do not come from the store are normal for a while, as during an election. */
+    private static final long PATIENCE_MILLIS = 60_000;
+
+    /**
+     * @param action the same for all work of a job, such as "uploading"
+     * @param subject what it acts on, such as "segment 3 of orders"
+     * @param partition the stored name of the partition that the subject reveals, or empty
+     */
+    public record Work(String action, String subject, String partition) {}
+
+    public record Failure(Work work, String cause) {
+        public String message() {
+            return "%s %s has failed: %s".formatted(work.action(), work.subject(), cause);
+        }
+    }
+
+    private record Entry(
+            Failure failure, long sinceMillis, boolean isReported, BooleanSupplier isWanted) {}
+
+    private final Map<Work, Entry> entries = new ConcurrentHashMap<>();
+
+    /**
+     * Records a failed attempt, and returns whether health reports it.
+     *
+     * @param cause the unwrapped failure
+     * @param nowMillis the time on any monotonic clock, which must be the same for each attempt
+     * @param isWanted whether this node still has to do the work. Any thread may call it
+     */
+    public boolean failed(Work work, Throwable cause, long nowMillis, BooleanSupplier isWanted) {
+        if (entries.size() >= FAILURES_MAX) {
+            forgetUnwanted();
+        }
+        Entry old = entries.get(work);
+        long sinceMillis = old == null ? nowMillis : old.sinceMillis();
+        boolean isReported =
+                cause instanceof IOException
+                        || (old != null && old.isReported())
+                        || nowMillis - sinceMillis >= PATIENCE_MILLIS;
+        if (old != null || entries.size() < FAILURES_MAX) {
+            var failure = new Failure(work, RemoteStore.describe(cause));
+            entries.put(work, new Entry(failure, sinceMillis, isReported, isWanted));
+        }
+        return isReported;
+    }
+
+    public void succeeded(Work work) {
+        entries.remove(work);
+    }
+
+    /** Returns the failures in a stable order. */
+    public List<Failure> current() {
+        forgetUnwanted();
+        return entries.values().stream()
+                .filter(Entry::isReported)
+                .map(Entry::failure)
+                .sorted(Comparator.comparing(Failure::message))
+                .toList();
+    }
+
+    private void forgetUnwanted() {
+        entries.values().removeIf(entry -> !entry.isWanted().getAsBoolean());
+    }
+}
