@@ -1,5 +1,6 @@
 package io.walrus.node.command;
 
+import io.walrus.node.command.store.StoreCommand;
 import io.walrus.cli.CliStreams;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.command.demo.DemoCommand;
@@ -28,6 +29,7 @@ public final class NodeCommands {
             node(environment, streams, out, err, explanation),
             new DevCommand(environment, streams, err),
             new WalCommand(out, err),
+            new StoreCommand(),
             new TokenCommand(out, err),
             new CommandLine(new DoctorCommand(environment, out, err, System::nanoTime)),
             new DemoCommand(out, err, streams.errIsTerminal())

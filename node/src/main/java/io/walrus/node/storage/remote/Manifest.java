@@ -6,29 +6,20 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.codec.MetadataCodec;
-import io.walrus.metadata.codec.MetadataFormatException;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.zip.GZIPInputStream;
-import java.util.zip.GZIPOutputStream;
 
-/**
- * The object that lists the pieces of a folded segment, in the order of their offsets. It is a
- * versioned document of {@link MetadataCodec} in a gzip member, which supplies the checksum.
- */
+/** The object that lists the pieces of a folded segment, in the order of their offsets. */
 public record Manifest(List<Piece> pieces) {
     /** With more aborted transactions in each piece, {@link #unfolding} could exceed a proposal. */
     public static final int ABORTED_MAX = 24;
 
-    private static final String NAME = "manifest";
-    private static final int BYTES_MAX = 16 << 20;
+    private static final Gzipped<Manifest> FORMAT =
+            new Gzipped<>("manifest", Manifest.class, 16 << 20);
 
     /**
      * One object with entries, which is never a manifest itself.
@@ -62,23 +53,26 @@ public record Manifest(List<Piece> pieces) {
                                     piece.copy()));
                 }
             } else if (!input.isSealedEmpty()) {
-                SegmentSize size = input.size().orElse(SegmentSize.EMPTY);
-                var counted =
-                        new SegmentSize(
-                                input.count().orElseThrow(),
-                                size.bytes(),
-                                size.oldestMillis(),
-                                size.newestMillis());
                 pieces.add(
                         new Piece(
                                 input.number(),
                                 start,
-                                counted,
+                                sizeOf(input),
                                 FoldCommand.Fold.copyOf(topic, input)));
             }
             start += input.count().orElseThrow();
         }
         return new Manifest(pieces);
+    }
+
+    /** Returns the size of a sealed segment, with its number of offsets as the entries. */
+    static SegmentSize sizeOf(SegmentMetadata segment) {
+        SegmentSize size = segment.size().orElse(SegmentSize.EMPTY);
+        return new SegmentSize(
+                segment.count().orElseThrow(),
+                size.bytes(),
+                size.oldestMillis(),
+                size.newestMillis());
     }
 
     /** Returns false if an intact manifest is evidently that of another segment. */
@@ -109,20 +103,11 @@ public record Manifest(List<Piece> pieces) {
     }
 
     public byte[] encode() throws IOException {
-        var bytes = new ByteArrayOutputStream();
-        try (var out = new GZIPOutputStream(bytes)) {
-            out.write(new MetadataCodec().encode(NAME, this));
-        }
-        return bytes.toByteArray();
+        return FORMAT.encode(this);
     }
 
     /** Returns empty if the bytes are damaged. */
     public static Optional<Manifest> decode(byte[] bytes) {
-        try (var in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
-            return Optional.of(
-                    new MetadataCodec().decode(NAME, Manifest.class, in.readNBytes(BYTES_MAX)));
-        } catch (IOException | MetadataFormatException damaged) {
-            return Optional.empty();
-        }
+        return FORMAT.decode(bytes);
     }
 }

@@ -1,0 +1,11 @@
+package io.walrus.node.command.store;
+
+import picocli.CommandLine;
+import io.walrus.cli.command.Subcommand;
+
+/** {@code walrus store}: the commands about the object store of tiered topics. */
+@CommandLine.Command(
+        name = "store",
+        description = "Inspect and manage the object store of tiered topics.",
+        subcommands = {StoreListCommand.class})
+public final class StoreCommand extends Subcommand.Parent {}

@@ -1,0 +1,44 @@
+package io.walrus.node.storage.remote;
+
+import java.util.zip.GZIPInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import io.walrus.metadata.codec.MetadataFormatException;
+import io.walrus.metadata.codec.MetadataCodec;
+import java.util.zip.GZIPOutputStream;
+import java.io.IOException;
+import java.util.Optional;
+import io.walrus.internal.store.StoreException;
+import io.walrus.internal.store.ObjectStore;
+
+/** A versioned document of {@link MetadataCodec} in a gzip member, which supplies the checksum. */
+record Gzipped<T>(String name, Class<T> type, int bytesMax) {
+    byte[] encode(T value) throws IOException {
+        var bytes = new ByteArrayOutputStream();
+        try (var out = new GZIPOutputStream(bytes)) {
+            out.write(new MetadataCodec().encode(name, value));
+        }
+        return bytes.toByteArray();
+    }
+
+    /** Like {@link #decode}, and also returns empty if a working store lacks the object. */
+    Optional<T> read(ObjectStore store, String key) throws IOException {
+        try {
+            return decode(store.read(key, 0, bytesMax));
+        } catch (IOException failure) {
+            if (StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
+                return Optional.empty();
+            }
+            throw failure;
+        }
+    }
+
+    /** Returns empty if the bytes are damaged, or from a newer release. */
+    Optional<T> decode(byte[] bytes) {
+        try (var in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
+            return Optional.of(new MetadataCodec().decode(name, type, in.readNBytes(bytesMax)));
+        } catch (IOException | MetadataFormatException damaged) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package io.walrus.node.storage.remote;
+
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.Compacted;
+import io.walrus.metadata.TrimPoint;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.SegmentMetadata;
+import java.util.List;
+import java.util.stream.Stream;
+import io.walrus.metadata.FoldCommand;
+import java.util.SortedMap;
+import java.util.Optional;
+import io.walrus.protocol.TopicName;
+import io.walrus.metadata.ReadRule;
+import io.walrus.metadata.TopicSettings;
+import java.util.Objects;
+import java.io.IOException;
+import io.walrus.metadata.RetentionRule;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.SegmentSize;
+
+/**
+ * The object from which a partition's uploaded history can be read without its cluster. It names no
+ * node, so it does not change when replicas move.
+ *
+ * @param formerOwners the names under which the cluster, or its original, has used the store
+ * @param start the oldest entry that is neither removed nor trimmed
+ * @param rows consecutive sealed segments, from that of the start to the last uploaded one
+ */
+public record PartitionCatalog(
+        String clusterId,
+        List<String> formerOwners,
+        Topic topic,
+        int partition,
+        TrimPoint start,
+        List<Row> rows) {
+    static final Gzipped<PartitionCatalog> FORMAT =
+            new Gzipped<>("catalog", PartitionCatalog.class, 64 << 20);
+
+    /**
+     * What all partitions of a topic share.
+     *
+     * @param id the id of the first partition, which is higher in a recreated topic
+     */
+    public record Topic(
+            String name,
+            long id,
+            int partitions,
+            SortedMap<String, String> settings,
+            ReadRule reads,
+            int replicas,
+            RetentionRule retention) {
+        public Topic {
+            TopicName.check(name);
+            settings = TopicSettings.checked(settings);
+            Objects.requireNonNull(reads, "reads");
+            Objects.requireNonNull(retention, "retention");
+        }
+    }
+
+    /**
+     * One segment of the metadata.
+     *
+     * @param size its entries are the number of offsets, including holes
+     * @param copy its object or manifest, with the aborted transactions that have no marker there
+     */
+    public record Row(
+            int number,
+            long baseOffset,
+            long epoch,
+            SegmentSize size,
+            Optional<Compacted> compacted,
+            Optional<RemoteCopy> copy) {
+        public Row {
+            if (number < 1 || baseOffset < 0 || size.entries() < 0) {
+                throw new IllegalArgumentException(
+                        "invalid segment %d with %d entries from offset %d"
+                                .formatted(number, size.entries(), baseOffset));
+            }
+        }
+
+        public long endOffset() {
+            return baseOffset + size.entries();
+        }
+
+        /** Returns whether the segment has entries that were not uploaded, or were given up. */
+        public boolean isGap() {
+            return copy.isEmpty() && size.entries() > 0;
+        }
+    }
+
+    public PartitionCatalog {
+        Objects.requireNonNull(clusterId, "clusterId");
+        Objects.requireNonNull(start, "start");
+        formerOwners = List.copyOf(formerOwners);
+        rows = List.copyOf(rows);
+        if (partition < 0 || partition >= topic.partitions()) {
+            throw new IllegalArgumentException(
+                    "expected one of %d partitions, got %d"
+                            .formatted(topic.partitions(), partition));
+        }
+    }
+
+    /** Describes a partition of a cluster that has an object store. */
+    public static PartitionCatalog of(ClusterMetadata view, TopicMetadata partition) {
+        var start = new TrimPoint(partition.startOffset(), partition.beginning());
+        List<Row> rows = rowsFrom(partition, start.offset());
+        if (!rows.isEmpty() && rows.get(0).baseOffset() >= start.offset()) {
+            start =
+                    new TrimPoint(
+                            rows.get(0).baseOffset(), new CursorPosition(rows.get(0).number(), 0));
+        }
+        var topic =
+                new Topic(
+                        partition.topicName(),
+                        view.topic(partition.topicName()).orElseThrow().id(),
+                        partition.partitions(),
+                        partition.settings(),
+                        partition.reads(),
+                        partition.replicas(),
+                        view.retentionOf(partition));
+        return new PartitionCatalog(
+                view.clusterId(),
+                view.tiering().orElseThrow().formerOwners(),
+                topic,
+                partition.partition(),
+                start,
+                rows);
+    }
+
+    private static List<Row> rowsFrom(TopicMetadata partition, long startOffset) {
+        List<SegmentMetadata> segments = partition.segments();
+        int end = segments.size();
+        while (end > 0 && segments.get(end - 1).remote().isEmpty()) {
+            end--;
+        }
+        return segments.stream()
+                .limit(end)
+                .map(segment -> rowOf(partition, segment))
+                .dropWhile(row -> row.endOffset() <= startOffset)
+                .toList();
+    }
+
+    private static Row rowOf(TopicMetadata partition, SegmentMetadata segment) {
+        return new Row(
+                segment.number(),
+                segment.baseOffset().orElseThrow(),
+                segment.epoch(),
+                Manifest.sizeOf(segment),
+                segment.compacted(),
+                segment.remote()
+                        .filter(copy -> !segment.isGivenUp())
+                        .map(copy -> FoldCommand.Fold.copyOf(partition, segment)));
+    }
+
+    /** Returns the topic offset after the last uploaded entry. */
+    public long endOffset() {
+        return rows.isEmpty() ? start.offset() : rows.get(rows.size() - 1).endOffset();
+    }
+
+    public Stream<RemoteCopy> copies() {
+        return rows.stream().flatMap(row -> row.copy().stream());
+    }
+
+    public byte[] encode() throws IOException {
+        return FORMAT.encode(this);
+    }
+
+    /** Returns empty if the bytes are damaged, or from a newer release. */
+    public static Optional<PartitionCatalog> decode(byte[] bytes) {
+        return FORMAT.decode(bytes);
+    }
+}
