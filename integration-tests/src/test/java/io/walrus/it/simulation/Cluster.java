@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.routing.peer.PeerTransport;
 import io.walrus.node.segment.scrub.ScrubOptions;
 import java.util.ArrayList;
@@ -32,6 +33,9 @@ final class Cluster {
     /** Present if the nodes have an object store. */
     Optional<TieringChecks> tiering = Optional.empty();
 
+    /** How long clients have waited for their quotas, in total. */
+    long throttledNanos;
+
     Cluster(Timeline time, Setup setup) {
         this(time, setup, Setup.REPLICAS);
     }
@@ -56,6 +60,28 @@ final class Cluster {
             machines.add(new Machine(id, this));
         }
         machines.subList(before, count).forEach(Machine::start);
+    }
+
+    /**
+     * Returns a stopped cluster with a snapshot of all disks at this moment. It has its own
+     * network, and the same object store.
+     */
+    Cluster copy() {
+        var copy = new Cluster(time, setup);
+        tiering.ifPresent(checks -> TieringChecks.attach(copy, checks.store));
+        copy.consensus.recover(consensus.state());
+        machines.forEach(machine -> copy.machines.add(machine.copyFor(copy)));
+        return copy;
+    }
+
+    /** Starts an empty cluster at the newest feature level, with the same object store. */
+    Cluster startAnother() {
+        var other = new Cluster(time, setup);
+        tiering.ifPresent(checks -> TieringChecks.attach(other, checks.store));
+        other.consensus.useFeatureLevel(FeatureLevel.NEWEST);
+        other.start();
+        new Convergence(other).await();
+        return other;
     }
 
     Machine machine(int id) {

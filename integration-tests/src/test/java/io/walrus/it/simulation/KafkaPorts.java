@@ -10,7 +10,6 @@ import io.walrus.node.adapter.spi.KafkaOptions;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.security.access.AccessControl;
-import io.walrus.node.security.access.Quotas;
 import io.walrus.node.security.access.Tokens;
 import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.task.MemoryBudget;
@@ -76,7 +75,7 @@ final class KafkaPorts {
                         node.memory,
                         node.gate(),
                         AccessControl.of(Tokens::open),
-                        new Quotas(() -> member.view().access(), node.process(), nanos -> {}),
+                        node.quotas,
                         new ConnectionCounts(),
                         () -> {
                             throw new UnsupportedOperationException(

@@ -262,6 +262,13 @@ final class Machine {
         return new Backup(disk.copy(), logStamp, identity);
     }
 
+    Machine copyFor(Cluster other) {
+        var copy = new Machine(id, other);
+        copy.restore(backUp());
+        copy.stores = stores;
+        return copy;
+    }
+
     void restore(Backup backup) {
         restoreLog(backup);
         identity = backup.identity();

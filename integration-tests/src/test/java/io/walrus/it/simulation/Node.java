@@ -10,6 +10,7 @@ import io.walrus.node.observe.status.HealthCheck;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.security.access.Quotas;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.storage.write.LeasedWrites;
@@ -53,8 +54,10 @@ final class Node {
     static final int RPC_MILLIS = 5_000;
 
     private static final long SYNC_NANOS = 200_000;
+    private static final Set<Verb> POLICY_VERBS = Set.of(Verb.POLICY, Verb.POLSET, Verb.POLCHECK);
 
     final NodeMemory memory = new NodeMemory(256 << 20, 1 << 20, System::nanoTime);
+    final Quotas quotas;
 
     private final Cluster cluster;
     private final NodeProcess process;
@@ -85,6 +88,11 @@ final class Node {
         this.cluster = cluster;
         this.member = member;
         this.process = member.process;
+        this.quotas =
+                new Quotas(
+                        () -> member.view().access(),
+                        process,
+                        nanos -> cluster.throttledNanos += nanos);
         this.gate =
                 new LeasedWrites(
                         () -> member.holder, member::view, member::leaseDeadlineNanos, process);
@@ -246,6 +254,8 @@ final class Node {
     private void dispatch(Command command, boolean isPeer, Consumer<Reply> answer) {
         if (!isPeer && command instanceof BatchCommand.Append append) {
             SessionlessRequests.appendBatch(plane(), member.view(), append, answer);
+        } else if (POLICY_VERBS.contains(command.verb())) {
+            SessionlessRequests.policy(Upgrades.guard(member), command, answer);
         } else if (cluster.servesWholeTopics
                 && !isPeer
                 && command.verb().group() != Verb.Group.APPEND) {

@@ -5,6 +5,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.ServerCheck;
 import io.walrus.client.WalrusClientException;
+import io.walrus.node.adapter.tcp.SessionlessThrottle;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -44,6 +45,10 @@ final class Socket {
     private final Node server;
     private final boolean isPeer;
     private final int timeoutMillis;
+
+    /** Other nodes have no quota. */
+    private final Optional<SessionlessThrottle> throttle;
+
     private final Network.Pipe requests;
     private final Network.Pipe replies;
     private final Deque<Call> sent = new ArrayDeque<>();
@@ -65,6 +70,10 @@ final class Socket {
         this.server = server;
         this.isPeer = from != Network.CLIENTS;
         this.timeoutMillis = timeoutMillis;
+        this.throttle =
+                isPeer
+                        ? Optional.empty()
+                        : Optional.of(new SessionlessThrottle(server.quotas, server.plane()));
         this.requests = network.new Pipe(from, server.id());
         this.replies = network.new Pipe(server.id(), from);
         server.whenReset(
@@ -152,19 +161,24 @@ final class Socket {
 
     private void serve(List<Call> read) {
         received.addAll(read);
+        List<Command> commands = read.stream().map(call -> call.command).toList();
+        throttle.ifPresentOrElse(
+                quota -> quota.admit(commands, admitted -> start(read, admitted)),
+                () -> start(read, commands));
+    }
+
+    private void start(List<Call> read, List<Command> commands) {
         if (read.size() == 1) {
-            server.serve(read.get(0).command, isPeer, answerOf(read.get(0)));
+            server.serve(commands.get(0), isPeer, answerOf(read.get(0)));
         } else {
-            server.serveAppends(
-                    read.stream().map(call -> call.command).toList(),
-                    isPeer,
-                    read.stream().map(this::answerOf).toList());
+            server.serveAppends(commands, isPeer, read.stream().map(this::answerOf).toList());
         }
     }
 
     private Consumer<Reply> answerOf(Call call) {
         return reply -> {
             call.reply = reply;
+            throttle.ifPresent(quota -> quota.onReply(call.command, reply));
             while (!received.isEmpty() && received.element().reply != null) {
                 Call answered = received.remove();
                 replies.send(() -> sender.schedule(0, () -> complete(answered)));

@@ -3,8 +3,13 @@ package io.walrus.node.adapter.tcp;
 import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataService;
 import io.walrus.node.assembly.data.DataPlaneWiring;
+import io.walrus.node.operation.access.PolicyRequests;
+import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.BatchPayloads;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
@@ -46,6 +51,16 @@ public final class SessionlessRequests {
                         ? BatchPayloads.of(batch)
                         : batch.payloads(0);
         batcher(node, false, List.of(answer)).sendBatch(append, batch.form(), payloads, 0);
+    }
+
+    /** Serves POLICY, POLSET or POLCHECK for an anonymous client that has all rights. */
+    public static void policy(MetadataService metadata, Command command, Consumer<Reply> answer) {
+        AccessGate gate = AccessGate.trusted();
+        var requests = new PolicyRequests(metadata, gate.control(), gate, Runnable::run);
+        Stages.onComplete(
+                PolicyHandlers.answer(command, requests),
+                answer,
+                failure -> answer.accept(Refusals.of(failure)));
     }
 
     private static AppendBatcher batcher(

@@ -25,9 +25,12 @@ final class PolicyHandlers {
         Executor worker = task -> context.executeBlocking(Executors.callable(task), false);
         var requests = new PolicyRequests(services.metadata(), services.access(), gate, worker);
         return CompletableFuture.completedStage(command)
-                .thenComposeAsync(
-                        started -> run(started, requests).thenApply(PolicyHandlers::encode),
-                        worker);
+                .thenComposeAsync(started -> answer(started, requests), worker);
+    }
+
+    /** Call it on a worker. A malformed request throws. */
+    static CompletionStage<Reply> answer(Command command, PolicyRequests requests) {
+        return run(command, requests).thenApply(PolicyHandlers::encode);
     }
 
     private static CompletionStage<? extends Record> run(Command command, PolicyRequests requests) {
