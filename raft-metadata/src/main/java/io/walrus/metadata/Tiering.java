@@ -19,8 +19,9 @@ import java.util.stream.Stream;
  * @param uploads the objects that are being written, by key
  * @param revoked the uploads that can no longer be published, but whose nodes may still write
  * @param garbage the objects that may be deleted, by key
- * @param formerOwners the owners of the clusters from which this one was recovered
+ * @param formerOwners the owners of the clusters from which this one was recovered or copied
  * @param hasAdopted whether an operator has allowed this cluster to delete their objects too
+ * @param claims what distinguishes this cluster from a copy with the same owner
  */
 public record Tiering(
         String location,
@@ -29,7 +30,8 @@ public record Tiering(
         SortedMap<String, Upload> revoked,
         SortedMap<String, Garbage> garbage,
         List<String> formerOwners,
-        boolean hasAdopted) {
+        boolean hasAdopted,
+        StoreClaims claims) {
     /** The node that is writing an object, and the segment for which it does so. */
     public record Upload(int nodeId, long boot, SegmentId segment, long topicId, long generation) {}
 
@@ -53,6 +55,27 @@ public record Tiering(
         revoked = ClusterMetadata.shared(revoked);
         garbage = ClusterMetadata.shared(garbage);
         formerOwners = List.copyOf(formerOwners);
+        Objects.requireNonNull(claims, "claims");
+    }
+
+    /** Creates the state of a cluster that has made no claim. */
+    public Tiering(
+            String location,
+            String owner,
+            SortedMap<String, Upload> uploads,
+            SortedMap<String, Upload> revoked,
+            SortedMap<String, Garbage> garbage,
+            List<String> formerOwners,
+            boolean hasAdopted) {
+        this(
+                location,
+                owner,
+                uploads,
+                revoked,
+                garbage,
+                formerOwners,
+                hasAdopted,
+                StoreClaims.NONE);
     }
 
     /** Returns the state of a store to which the cluster has written nothing. */
@@ -107,7 +130,15 @@ public record Tiering(
 
     /** Returns the state for a recovered cluster, which can publish none of the running uploads. */
     public Tiering inheritedBy(String newOwner, boolean adopts) {
-        Tiering ended = abandoned(uploads.keySet()).abandoned(revoked.keySet());
+        return abandoned(uploads.keySet()).abandoned(revoked.keySet()).withOwner(newOwner, adopts);
+    }
+
+    /** The running uploads are only revoked, because their nodes may still be writing. */
+    Tiering withOwner(String newOwner, boolean adopts) {
+        Tiering ended = this;
+        for (String key : uploads.keySet()) {
+            ended = ended.withRevoked(key);
+        }
         return new Tiering(
                 location,
                 newOwner,
@@ -116,6 +147,11 @@ public record Tiering(
                 ended.garbage,
                 Stream.concat(formerOwners.stream(), Stream.of(owner)).toList(),
                 adopts);
+    }
+
+    Tiering withClaims(StoreClaims next) {
+        return new Tiering(
+                location, owner, uploads, revoked, garbage, formerOwners, hasAdopted, next);
     }
 
     boolean mayWrite(String key) {
@@ -170,6 +206,13 @@ public record Tiering(
             SortedMap<String, Upload> nextRevoked,
             SortedMap<String, Garbage> nextGarbage) {
         return new Tiering(
-                location, owner, nextUploads, nextRevoked, nextGarbage, formerOwners, hasAdopted);
+                location,
+                owner,
+                nextUploads,
+                nextRevoked,
+                nextGarbage,
+                formerOwners,
+                hasAdopted,
+                claims);
     }
 }

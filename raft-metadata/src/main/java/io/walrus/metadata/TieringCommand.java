@@ -33,6 +33,36 @@ public sealed interface TieringCommand extends MetadataCommand {
         }
     }
 
+    /** Adds one of the {@link StoreClaims}. It is refused unless it has the owner's next number. */
+    record RenewClaim(String owner, long number, String token) implements TieringCommand {
+        public RenewClaim {
+            Objects.requireNonNull(owner, "owner");
+            Objects.requireNonNull(token, "token");
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.OWNERSHIP;
+        }
+    }
+
+    /**
+     * Gives the cluster a new name in its store, which separates it from its copies.
+     *
+     * @param adopts whether it may delete the objects that have its former names
+     */
+    record ChangeOwner(String owner, String newOwner, boolean adopts) implements TieringCommand {
+        public ChangeOwner {
+            Objects.requireNonNull(owner, "owner");
+            Objects.requireNonNull(newOwner, "newOwner");
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.OWNERSHIP;
+        }
+    }
+
     /**
      * Records a new random key, which only a proposer that sees this command applied may write. It
      * is refused while the segment has another upload.

@@ -22,6 +22,12 @@ final class TieringCommands {
         if (tiering == null) {
             return wrongState(state, "an object store", "none");
         }
+        if (command instanceof TieringCommand.RenewClaim renew) {
+            return renew(state, tiering, renew);
+        }
+        if (command instanceof TieringCommand.ChangeOwner change) {
+            return changeOwner(state, tiering, change);
+        }
         if (command instanceof TieringCommand.BeginUpload begin) {
             return begin(state, tiering, begin);
         }
@@ -54,6 +60,37 @@ final class TieringCommands {
                     state, "the cluster's object store " + old.location(), command.location());
         }
         return Commands.changed(state.withTiering(Tiering.at(command.location(), command.owner())));
+    }
+
+    private static Transition renew(
+            ClusterMetadata state, Tiering tiering, TieringCommand.RenewClaim command) {
+        StoreClaims claims = tiering.claims();
+        if (!tiering.owner().equals(command.owner()) || command.number() != claims.number() + 1) {
+            return wrongState(
+                    state,
+                    "claim " + (claims.number() + 1) + " of " + tiering.owner(),
+                    "claim " + command.number() + " of " + command.owner());
+        }
+        Collection<NodeMetadata> members = state.nodes().values();
+        // A copy may be upgraded before its original, for example to rehearse the upgrade.
+        if (claims.number() == 0
+                && tiering.formerOwners().isEmpty()
+                && !tiering.isUnusedBy(state.topics().values())) {
+            claims = StoreClaims.asJoined(members);
+        }
+        return Commands.changed(
+                state.withTiering(tiering.withClaims(claims.renewed(command.token(), members))));
+    }
+
+    private static Transition changeOwner(
+            ClusterMetadata state, Tiering tiering, TieringCommand.ChangeOwner command) {
+        if (tiering.owner().equals(command.newOwner())) {
+            return Commands.unchanged(state);
+        }
+        return tiering.owner().equals(command.owner())
+                ? Commands.changed(
+                        state.withTiering(tiering.withOwner(command.newOwner(), command.adopts())))
+                : wrongState(state, "the owner " + command.owner(), tiering.owner());
     }
 
     private static Transition begin(

@@ -36,6 +36,7 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
                 || next.listeners() != before.listeners()
                 || next.featureLevel() != before.featureLevel()
                 || next.tiering().isPresent() != before.tiering().isPresent()
+                || command instanceof TieringCommand.ChangeOwner
                 || command instanceof MetadataCommand.SetReplicas
                 || command instanceof RestoreCommand.AbortRestore
                 || command instanceof OperationsCommand.BeginRestore

@@ -34,6 +34,8 @@ import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.Proposal;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.StoreClaims;
+import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TopicMetadata;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -81,6 +83,7 @@ public final class MetadataCodec {
                     .addMixIn(Outcome.class, TypeNames.OfOutcomes.class)
                     .addMixIn(ClusterMetadata.class, TypeNames.OfState.class)
                     .addMixIn(PendingRestore.class, TypeNames.OfRestores.class)
+                    .addMixIn(Tiering.class, TypeNames.OfTiering.class)
                     .addMixIn(NodeMetadata.class, TypeNames.OfNodes.class)
                     .addMixIn(SegmentMetadata.class, TypeNames.OfSegments.class)
                     .addMixIn(TopicMetadata.class, TypeNames.OfTopics.class)
@@ -256,6 +259,9 @@ public final class MetadataCodec {
         fields.putIfAbsent("restore", fields.nullNode());
         fields.putIfAbsent("access", JSON.valueToTree(AccessPolicy.NONE));
         fields.putIfAbsent("tiering", fields.nullNode());
+        if (fields.get("tiering") instanceof ObjectNode tiering) {
+            tiering.putIfAbsent("claims", JSON.valueToTree(StoreClaims.NONE));
+        }
         ClusterMetadata rest = JSON.treeToValue(fields, ClusterMetadata.class);
         return new ClusterMetadata(
                 rest.clusterId(),

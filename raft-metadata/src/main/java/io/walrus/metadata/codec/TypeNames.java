@@ -31,6 +31,7 @@ import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SetKafkaAddress;
 import io.walrus.metadata.SetListeners;
+import io.walrus.metadata.StoreClaims;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TransactionChange;
@@ -112,6 +113,8 @@ final class TypeNames {
         @JsonSubTypes.Type(value = PatchProducers.class, name = "patch-producers"),
         @JsonSubTypes.Type(value = ChangeAccess.class, name = "change-access"),
         @JsonSubTypes.Type(value = TieringCommand.UseObjectStore.class, name = "use-object-store"),
+        @JsonSubTypes.Type(value = TieringCommand.RenewClaim.class, name = "renew-claim"),
+        @JsonSubTypes.Type(value = TieringCommand.ChangeOwner.class, name = "change-owner"),
         @JsonSubTypes.Type(value = TieringCommand.BeginUpload.class, name = "begin-upload"),
         @JsonSubTypes.Type(value = TieringCommand.PublishUpload.class, name = "publish-upload"),
         @JsonSubTypes.Type(value = TieringCommand.AbandonUploads.class, name = "abandon-uploads"),
@@ -210,6 +213,24 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_ABSENT)
                     Optional<TransactionCheckpoint> transactions,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) long removedHoles) {}
+
+    /** A store without claims is written as level 10 wrote it. */
+    record OfTiering(
+            @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = NoClaims.class)
+                    StoreClaims claims) {}
+
+    /** Matches the claims that are left out. */
+    static final class NoClaims {
+        @Override
+        public boolean equals(Object value) {
+            return StoreClaims.NONE.equals(value);
+        }
+
+        @Override
+        public int hashCode() {
+            return 0;
+        }
+    }
 
     /** Matches the policy that is left out, so that earlier releases can read the state. */
     static final class NoPolicy {
