@@ -325,7 +325,10 @@ public interface WalrusClient {
                 .map(found -> new Place(found.segment(), found.offset()));
     }
 
-    /** Removes the entries of a partition before a topic offset. They cannot be recovered. */
+    /**
+     * Removes the entries of a partition before a topic offset. They cannot be recovered. The trim
+     * stops at the first record of an open transaction, and {@link #offsets} returns the new start.
+     */
     default Future<Void> trim(String topic, long topicOffset) {
         return accepted(new RecordCommand.Trim(topic, topicOffset)).mapEmpty();
     }

@@ -19,6 +19,8 @@ import java.util.stream.Stream;
  *   <li>{@code segments}, {@code entries} and {@code bytes} would be removed now, and {@code
  *       kept_entries} and {@code kept_bytes} would remain. Numbers of entries are upper bounds. A
  *       trim has only those, and a change that removes and ends nothing may have no counts.
+ *   <li>A trim would stop at {@code trim_offset}. If an open transaction begins there, {@code
+ *       open_transaction} is its number.
  *   <li>For a move, the group would skip {@code entries} and deliver {@code kept_entries}.
  *   <li>{@code compactable_entries} is the number of entries that compaction would examine now.
  *   <li>{@code complete} is false if the counts leave out a partition, such as one without a

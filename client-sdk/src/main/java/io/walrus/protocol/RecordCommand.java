@@ -153,7 +153,7 @@ public sealed interface RecordCommand extends Command.OnRecords {
      * Removes the entries before a topic offset. They cannot be recovered.
      *
      * <p>An offset before the start changes nothing, and one beyond the end fails with {@code
-     * BAD_REQUEST}.
+     * BAD_REQUEST}. The trim stops at the first record of an open transaction.
      */
     record Trim(String topic, long topicOffset) implements RecordCommand {
         public Trim {

@@ -1,15 +1,42 @@
 package io.walrus.report;
 
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * What a change would do to a topic, which is the reply to {@code PREVIEW}.
  *
  * @param changes whether anything would be different afterwards
  * @param retention the rule that would apply
+ * @param trimOffset the topic offset at which a trim would stop; empty for other changes, and from
+ *     a node of an earlier release
+ * @param openTransaction the number of the open transaction that begins there, if any
  */
 public record Consequences(
-        boolean changes, String retention, boolean hasOwnRule, List<Ended> ended, Counts counts) {
+        boolean changes,
+        String retention,
+        boolean hasOwnRule,
+        List<Ended> ended,
+        Counts counts,
+        OptionalLong trimOffset,
+        OptionalLong openTransaction) {
+
+    /** Creates the consequences of a change other than a trim. */
+    public Consequences(
+            boolean changes,
+            String retention,
+            boolean hasOwnRule,
+            List<Ended> ended,
+            Counts counts) {
+        this(
+                changes,
+                retention,
+                hasOwnRule,
+                ended,
+                counts,
+                OptionalLong.empty(),
+                OptionalLong.empty());
+    }
 
     /**
      * Something that users of the topic could no longer rely on.

@@ -51,7 +51,8 @@ final class TopicReportKeysTest {
                 Consequences.class,
                 """
                 {"changes":true,"retention":"unread","has_own_rule":false,"ended":[{"guarantee":"g","message":"m"}],
-                "segments":1,"entries":2,"bytes":3,"kept_entries":4,"kept_bytes":5,"compactable_entries":6,"complete":true}
+                "segments":1,"entries":2,"bytes":3,"kept_entries":4,"kept_bytes":5,"compactable_entries":6,"complete":true
+                <,"trim_offset":7,"open_transaction":8>}
                 """);
     }
 

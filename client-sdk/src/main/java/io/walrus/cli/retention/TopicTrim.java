@@ -16,6 +16,7 @@ import io.walrus.cli.output.ExitCode;
 import io.walrus.client.OffsetRange;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.report.Consequences;
 import io.walrus.report.EntryCount;
 import io.walrus.report.TopicState;
 import java.util.ArrayList;
@@ -99,10 +100,9 @@ final class TopicTrim {
                                         "the offset must not be beyond the end of %s, which is %d, got %d; nothing was removed"
                                                 .formatted(name, range.end(), offset));
                             }
-                            // Otherwise, the transaction could commit without its first records.
                             Optional<OpenTransaction> open =
-                                    OpenTransaction.in(connection, name, state);
-                            if (open.isPresent() && open.get().offset() <= offset) {
+                                    limitOf(connection, name, state, offset);
+                            if (open.isPresent()) {
                                 root.note(open.get().note());
                                 offset = open.get().offset();
                             }
@@ -115,6 +115,24 @@ final class TopicTrim {
                                             count(connection, name, state, range.start(), offset)));
                         });
         return cuts;
+    }
+
+    /** Asks where the node would stop. One of an earlier release leaves that to its client. */
+    private static Optional<OpenTransaction> limitOf(
+            ServerConnection connection, String name, TopicState state, long offset) {
+        if (!state.hasMarkers()) {
+            return Optional.empty();
+        }
+        Consequences preview =
+                Preview.of(connection, new RecordCommand.Trim(name, offset)).report();
+        if (preview.trimOffset().isEmpty()) {
+            return OpenTransaction.in(connection, name, state)
+                    .filter(open -> open.offset() <= offset);
+        }
+        long limit = preview.trimOffset().getAsLong();
+        return preview.openTransaction().stream()
+                .mapToObj(number -> new OpenTransaction(name, number, limit))
+                .findFirst();
     }
 
     private static EntryCount count(

@@ -96,7 +96,7 @@ public interface DataPlane {
     /** Returns the logical and the stored size of one replica. */
     CompletionStage<Usage> usage(StoredTopic partition);
 
-    /** Removes the entries before a topic offset. */
+    /** Removes the entries before a topic offset, including those of open transactions. */
     CompletionStage<Void> trim(StoredTopic partition, long topicOffset);
 
     /** Creates a topic with one partition and the default settings, unless it exists. */
@@ -112,6 +112,9 @@ public interface DataPlane {
      * @param assigned the placement of each new partition, or empty to leave them to the cluster
      */
     CompletionStage<Void> grow(String topic, int count, List<Placement> assigned);
+
+    /** Sets the number of replicas of all partitions of a topic, given its partition 0. */
+    CompletionStage<Void> setReplicas(TopicMetadata topic, int replicas);
 
     /** Deletes a topic with all its partitions, given its partition 0. */
     CompletionStage<Void> delete(StoredTopic topic);

@@ -13,13 +13,13 @@ import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.operation.read.TopicOffsets;
+import io.walrus.node.operation.routed.TrimLimits;
 import io.walrus.node.operation.topic.EndedGuarantee;
 import io.walrus.node.operation.topic.SettingsChange;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.retention.RetentionPlan;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
@@ -37,9 +37,11 @@ import io.walrus.protocol.Retention;
 import io.walrus.report.Consequences;
 import io.walrus.report.Consequences.Counts;
 import io.walrus.report.GroupReport;
+import io.walrus.report.PartitionStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -60,6 +62,7 @@ public final class Previews implements VerbTable.Feature {
     private final MetadataService metadata;
     private final RequestHandlers handlers;
     private final DataPlane plane;
+    private final TrimLimits trims;
     private final BiFunction<ClusterMetadata, TopicMetadata, CompletionStage<Long>> compactable;
     private final Scheduler scheduler;
 
@@ -70,11 +73,13 @@ public final class Previews implements VerbTable.Feature {
             MetadataService metadata,
             RequestHandlers handlers,
             DataPlane plane,
+            TrimLimits trims,
             BiFunction<ClusterMetadata, TopicMetadata, CompletionStage<Long>> compactable,
             Scheduler scheduler) {
         this.metadata = metadata;
         this.handlers = handlers;
         this.plane = plane;
+        this.trims = trims;
         this.compactable = compactable;
         this.scheduler = scheduler;
     }
@@ -99,8 +104,8 @@ public final class Previews implements VerbTable.Feature {
             return Refusals.failed(Reply.Err.unknownTopic(stored.name()));
         }
         if (changes.get(0) instanceof RecordCommand.Trim trim) {
-            return plane.offsets(stored)
-                    .thenCompose(range -> ofTrim(view, topic, range, trim.topicOffset()));
+            return trims.upTo(stored, trim.topicOffset())
+                    .thenCompose(open -> ofTrim(view, topic, trim.topicOffset(), open));
         }
         if (changes.get(0) instanceof GroupCommand.Set set) {
             return plane.group(stored, set.group())
@@ -117,13 +122,29 @@ public final class Previews implements VerbTable.Feature {
     }
 
     private CompletionStage<Consequences> ofTrim(
+            ClusterMetadata view,
+            TopicMetadata partition,
+            long asked,
+            Optional<PartitionStatus.Open> open) {
+        long offset = open.map(PartitionStatus.Open::offset).orElse(asked);
+        OptionalLong transaction =
+                open.stream().mapToLong(PartitionStatus.Open::transaction).findFirst();
+        return plane.offsets(StoredTopic.of(partition))
+                .thenCompose(range -> countTrim(view, partition, range, offset))
+                .thenApply(
+                        it ->
+                                new Consequences(
+                                        it.changes(),
+                                        it.retention(),
+                                        it.hasOwnRule(),
+                                        it.ended(),
+                                        it.counts(),
+                                        OptionalLong.of(offset),
+                                        transaction));
+    }
+
+    private CompletionStage<Consequences> countTrim(
             ClusterMetadata view, TopicMetadata partition, OffsetRange range, long offset) {
-        if (offset > range.end()) {
-            throw new RefusedException(
-                    ErrorCode.BAD_REQUEST,
-                    "the offset must not be beyond the end of %s, which is %d, got %d"
-                            .formatted(partition.name(), range.end(), offset));
-        }
         long start = Math.max(offset, range.start());
         ReadableEntries entries = TopicOffsets.readable(partition, unsealed -> 0);
         long kept = entries.withOffsets(start, range.end()).count();

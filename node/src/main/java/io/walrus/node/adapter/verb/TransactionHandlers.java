@@ -19,7 +19,6 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.task.Scheduler;
-import io.walrus.node.task.Stages;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
@@ -32,7 +31,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /**
  * Answers the verbs of transactions, other than appends and acknowledgements. Any thread may call;
@@ -135,28 +133,12 @@ public final class TransactionHandlers implements VerbTable.Feature {
     /** The status is taken again, so that its end covers every record of the commits. */
     CompletionStage<PartitionStatus> check(TopicMetadata topic) {
         return status(topic)
-                .thenCompose(this::committing)
+                .thenCompose(
+                        first ->
+                                transactions.inStates(
+                                        first, Set.of(TransactionReport.State.COMMITTING)))
                 .thenCompose(
                         committed -> status(topic).thenApply(latest -> without(committed, latest)));
-    }
-
-    /** Asks only the coordinators that have an open transaction in the partition. */
-    private CompletionStage<Set<Long>> committing(PartitionStatus status) {
-        List<CompletionStage<List<TransactionReport>>> lists =
-                status.open().stream()
-                        .map(open -> CoordinatorTopic.indexOf(open.transaction()))
-                        .distinct()
-                        .map(coordinator -> transactions.list(coordinator, false))
-                        .toList();
-        return Stages.allFailFast(lists).thenApply(TransactionHandlers::committingIn);
-    }
-
-    private static Set<Long> committingIn(List<List<TransactionReport>> lists) {
-        return lists.stream()
-                .flatMap(List::stream)
-                .filter(one -> one.state() == TransactionReport.State.COMMITTING)
-                .map(TransactionReport::number)
-                .collect(Collectors.toSet());
     }
 
     private static PartitionStatus without(Set<Long> committed, PartitionStatus status) {

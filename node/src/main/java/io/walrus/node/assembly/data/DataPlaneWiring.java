@@ -56,6 +56,7 @@ import io.walrus.node.operation.routed.RoutedKafkaGroups;
 import io.walrus.node.operation.routed.RoutedOffsets;
 import io.walrus.node.operation.routed.RoutedReads;
 import io.walrus.node.operation.routed.RoutedRemovals;
+import io.walrus.node.operation.routed.TrimLimits;
 import io.walrus.node.operation.topic.TopicChanges;
 import io.walrus.node.operation.transaction.TransactionLinks;
 import io.walrus.node.operation.transaction.Transactions;
@@ -359,6 +360,7 @@ public final class DataPlaneWiring {
                         store.syncsEachAppend());
         var bounds = new CursorBounds(reads::endOf);
         var offsets = new RoutedOffsets(metadata, reads, counter);
+        var trims = new TrimLimits(metadata, dataPlane, transactions, partitionTransactions);
         this.operations =
                 new RoutedDataPlane.Operations(
                         new RoutedReads(metadata, reads, transactions, dataPlane),
@@ -367,7 +369,7 @@ public final class DataPlaneWiring {
                         cursors,
                         new NamedCursors(metadata, bounds, delegations),
                         sizes,
-                        new RoutedRemovals(router, metadata, changes, retention, offsets),
+                        new RoutedRemovals(router, metadata, changes, retention, offsets, trims),
                         new RoutedGroups(metadata, changes, groups, bounds, router.lookup()),
                         new RoutedKafkaGroups(
                                 metadata,
@@ -405,7 +407,7 @@ public final class DataPlaneWiring {
                         scheduler),
                 new TopicHandlers(dataPlane, store, rollover, changes, operations.removals()),
                 new RetentionHandlers(metadata, changes, retention, operations.removals(), sizes),
-                new Previews(metadata, handlers, dataPlane, cleaner::preview, scheduler),
+                new Previews(metadata, handlers, dataPlane, trims, cleaner::preview, scheduler),
                 new ReplicaHandlers(replication.requests(), waiters, watches),
                 new ScrubHandlers(metadata, peers, scrubber, scheduler),
                 new SetAsideHandlers(metadata, store.setAside()),

@@ -233,6 +233,17 @@ public final class PartitionTransactions implements Participants.Kind {
                         .thenCompose(isCurrent -> summaries.unfinishedIn(segment, true));
     }
 
+    /**
+     * Returns whether no leader can learn the partition's open transactions, because an earlier
+     * segment than this one is unreadable. Any node can answer.
+     */
+    public CompletionStage<Boolean> isBlockedBefore(TopicMetadata topic, int number) {
+        int source = topic.transactions().map(known -> known.segment() + 1).orElse(number);
+        return source < number
+                ? summaries.isUnreadable(StoredSegment.of(topic, source))
+                : CompletableFuture.completedStage(false);
+    }
+
     void onChange(ViewChange change) {
         if (change.topics().isEmpty()) {
             led.keySet().forEach(this::follow);

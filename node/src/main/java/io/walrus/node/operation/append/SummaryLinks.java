@@ -1,6 +1,7 @@
 package io.walrus.node.operation.append;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
@@ -8,13 +9,16 @@ import io.walrus.metadata.TransactionCheckpoint.Open;
 import io.walrus.node.operation.transaction.participant.TransactionJson;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.producer.ProducerHistoryFormat;
 import io.walrus.node.storage.producer.SegmentSummary;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -83,6 +87,32 @@ final class SummaryLinks {
                                         .thenApply(found -> found.unfinished(segment.number())),
                         summary -> summary.transactions().unfinished(segment.number()),
                         List.of()));
+    }
+
+    /** Whether a sealed segment's transactions are damaged in every copy that the cluster has. */
+    CompletionStage<Boolean> isUnreadable(StoredSegment segment) {
+        ClusterMetadata view = metadata.view();
+        SegmentMetadata known = segment.knownIn(view).orElse(null);
+        if (known == null || known.records() == 0 || known.isUploaded() || known.isGivenUp()) {
+            return CompletableFuture.completedStage(false);
+        }
+        List<CompletionStage<Boolean>> answers =
+                known.holders(view).stream()
+                        .map(holder -> isDamagedOn(view.node(holder).orElseThrow(), segment))
+                        .toList();
+        return Stages.allFailFast(answers).thenApply(all -> !all.contains(false));
+    }
+
+    private CompletionStage<Boolean> isDamagedOn(NodeMetadata node, StoredSegment segment) {
+        if (node.id() == self) {
+            return unfinishedIn(segment, true)
+                    .thenApply(found -> false)
+                    .exceptionally(failure -> Refusals.from(failure).code() == ErrorCode.DAMAGED);
+        }
+        var request = new TransactionCommand.Unfinished(segment.topic().name(), segment.number());
+        return peers.askBriefly(node, new PinnedCommand(segment.topic().id(), 0, request))
+                .thenApply(
+                        reply -> reply instanceof Reply.Err err && err.code() == ErrorCode.DAMAGED);
     }
 
     private <T> CompletionStage<T> ask(

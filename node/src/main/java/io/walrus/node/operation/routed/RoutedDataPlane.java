@@ -209,10 +209,7 @@ public final class RoutedDataPlane implements DataPlane {
 
     @Override
     public CompletionStage<Void> trim(StoredTopic partition, long topicOffset) {
-        return router.call(
-                partition,
-                PeerCalls.trim(partition.name(), topicOffset),
-                (topic, call) -> local().removals.trim(topic, topicOffset, call));
+        return local().removals.trimExactly(partition, topicOffset);
     }
 
     @Override
@@ -231,6 +228,11 @@ public final class RoutedDataPlane implements DataPlane {
     @Override
     public CompletionStage<Void> grow(String topic, int count, List<Placement> assigned) {
         return changes.admin().grow(topic, count, assigned);
+    }
+
+    @Override
+    public CompletionStage<Void> setReplicas(TopicMetadata topic, int replicas) {
+        return changes.setReplicas(topic, replicas);
     }
 
     @Override

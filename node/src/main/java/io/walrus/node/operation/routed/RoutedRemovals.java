@@ -15,6 +15,7 @@ import io.walrus.node.segment.retention.RetentionMonitor;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.report.PartitionStatus;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -28,22 +29,48 @@ public final class RoutedRemovals {
     private final TopicChanges changes;
     private final RetentionMonitor monitor;
     private final RoutedOffsets offsets;
+    private final TrimLimits limits;
 
     public RoutedRemovals(
             Router router,
             MetadataService metadata,
             TopicChanges changes,
             RetentionMonitor monitor,
-            RoutedOffsets offsets) {
+            RoutedOffsets offsets,
+            TrimLimits limits) {
         this.router = router;
         this.metadata = metadata;
         this.changes = changes;
         this.monitor = monitor;
         this.offsets = offsets;
+        this.limits = limits;
+    }
+
+    /**
+     * Trims up to the oldest open transaction at most. The client's node decides that, so it also
+     * holds for a leader of an earlier release, and a forwarded DeleteRecords is not limited.
+     */
+    public void trim(TopicMetadata topic, long topicOffset, Call<Void> call) {
+        if (call.isForwarded()) {
+            trimOnLeader(topic, topicOffset, call);
+            return;
+        }
+        call.finishWith(
+                limits.upTo(StoredTopic.of(topic), topicOffset)
+                        .thenApply(
+                                open -> open.map(PartitionStatus.Open::offset).orElse(topicOffset))
+                        .thenCompose(offset -> trimExactly(StoredTopic.of(topic), offset)));
+    }
+
+    CompletionStage<Void> trimExactly(StoredTopic partition, long topicOffset) {
+        return router.call(
+                partition,
+                PeerCalls.trim(partition.name(), topicOffset),
+                (topic, call) -> trimOnLeader(topic, topicOffset, call));
     }
 
     /** The leader knows where the partition ends, and frees the space afterwards. */
-    public void trim(TopicMetadata topic, long topicOffset, Call<Void> call) {
+    private void trimOnLeader(TopicMetadata topic, long topicOffset, Call<Void> call) {
         call.onLeader(topic, () -> trimHere(topic, topicOffset, call));
     }
 

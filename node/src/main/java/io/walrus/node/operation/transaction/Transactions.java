@@ -18,6 +18,7 @@ import io.walrus.report.PartitionStatus;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -199,6 +200,28 @@ public final class Transactions implements Participants.Coordinators {
     public List<TransactionReport> coordinatedHere() {
         var all = new CoordinatorRequest.Describe(null, CoordinatorRequest.ANY, false);
         return local.loaded().flatMap(one -> one.describe(all).stream()).toList();
+    }
+
+    /**
+     * Returns the numbers of the unfinished transactions in some states. It asks only the
+     * coordinators that have an open transaction in the partition.
+     */
+    public CompletionStage<Set<Long>> inStates(
+            PartitionStatus status, Set<TransactionReport.State> states) {
+        List<CompletionStage<List<TransactionReport>>> lists =
+                status.open().stream()
+                        .map(open -> CoordinatorTopic.indexOf(open.transaction()))
+                        .distinct()
+                        .map(coordinator -> list(coordinator, false))
+                        .toList();
+        return Stages.allFailFast(lists)
+                .thenApply(
+                        all ->
+                                all.stream()
+                                        .flatMap(List::stream)
+                                        .filter(one -> states.contains(one.state()))
+                                        .map(TransactionReport::number)
+                                        .collect(Collectors.toSet()));
     }
 
     /** Returns a partition's last stable offset and its open transactions. */
