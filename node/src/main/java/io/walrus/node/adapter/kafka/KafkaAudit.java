@@ -5,6 +5,7 @@ import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AuditLog;
 import io.walrus.node.task.Failures;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -12,6 +13,8 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
@@ -53,6 +56,7 @@ final class KafkaAudit {
                     Map.entry(ApiKeys.DELETE_TOPICS, KafkaAudit::deleteTopics),
                     Map.entry(ApiKeys.DELETE_RECORDS, KafkaAudit::deleteRecords),
                     Map.entry(ApiKeys.CREATE_PARTITIONS, KafkaAudit::createPartitions),
+                    Map.entry(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, KafkaAudit::reassign),
                     Map.entry(ApiKeys.ALTER_CONFIGS, KafkaAudit::alterConfigs),
                     Map.entry(
                             ApiKeys.INCREMENTAL_ALTER_CONFIGS, KafkaAudit::incrementalAlterConfigs),
@@ -182,6 +186,25 @@ final class KafkaAudit {
             var asked = request.data(CreatePartitionsRequestData.class).topics().find(topic.name());
             events.add(
                     topic.name() + (asked == null ? "" : " " + asked.count()), topic.errorCode());
+        }
+    }
+
+    private static void reassign(KafkaRequest request, ApiMessage reply, Events events) {
+        Map<Map.Entry<String, Integer>, String> targets = new HashMap<>();
+        for (var topic : request.data(AlterPartitionReassignmentsRequestData.class).topics()) {
+            for (var one : topic.partitions()) {
+                targets.put(
+                        Map.entry(topic.name(), one.partitionIndex()),
+                        one.replicas() == null ? "cancel" : "replicas " + one.replicas().size());
+            }
+        }
+        for (var topic : ((AlterPartitionReassignmentsResponseData) reply).responses()) {
+            for (var one : topic.partitions()) {
+                String target = targets.get(Map.entry(topic.name(), one.partitionIndex()));
+                events.add(
+                        "%.255s@%d %s".formatted(topic.name(), one.partitionIndex(), target),
+                        one.errorCode());
+            }
         }
     }
 

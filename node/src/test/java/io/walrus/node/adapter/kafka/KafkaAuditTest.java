@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
@@ -23,6 +24,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigsOptions;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -103,6 +105,10 @@ final class KafkaAuditTest {
                             admin.incrementalAlterConfigs(set("ssl.key.password", "private")).all()
                                     ::get)
                     .isInstanceOf(ExecutionException.class);
+            admin.alterPartitionReassignments(
+                            Map.of(first, Optional.of(new NewPartitionReassignment(List.of(1)))))
+                    .all()
+                    .get();
             admin.deleteRecords(Map.of(first, RecordsToDelete.beforeOffset(0))).all().get();
             var offsets = Map.of(first, new OffsetAndMetadata(0, "private"));
             admin.alterConsumerGroupOffsets("g", offsets).all().get();
@@ -121,6 +127,7 @@ final class KafkaAuditTest {
                                     "CreatePartitions t 2 = ok",
                                     "IncrementalAlterConfigs TOPIC t [SET retention.ms=60000] = ok",
                                     "IncrementalAlterConfigs TOPIC t = INVALID_CONFIG",
+                                    "AlterPartitionReassignments t@0 replicas 1 = ok",
                                     "DeleteRecords t@0 before 0 = ok",
                                     "OffsetCommit g t@0 = ok",
                                     "OffsetDelete g t@0 = ok",

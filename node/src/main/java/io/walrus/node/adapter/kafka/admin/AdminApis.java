@@ -1,15 +1,9 @@
 package io.walrus.node.adapter.kafka.admin;
 
-import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.adapter.kafka.api.KafkaApi;
-import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ApiMessage;
 
 /** The rows of Metadata and of the administrative APIs. */
 public final class AdminApis {
@@ -21,6 +15,7 @@ public final class AdminApis {
     private final LogDirsApi logDirs;
     private final QuorumApi quorum;
     private final ElectionApi elections;
+    private final ReassignmentApis reassignments;
     private final AclApis acls;
     private final ScramUsersApi users;
     private final QuotaApis quotas;
@@ -31,6 +26,7 @@ public final class AdminApis {
         this.logDirs = new LogDirsApi(services);
         this.quorum = new QuorumApi(services);
         this.elections = new ElectionApi(services);
+        this.reassignments = new ReassignmentApis(services);
         this.metadata = new MetadataApi(services);
         this.topics = new TopicApis(services, topicConfigs);
         this.configs = new ConfigApis(services, topicConfigs);
@@ -55,7 +51,8 @@ public final class AdminApis {
                 KafkaApi.query(ApiKeys.DESCRIBE_LOG_DIRS, 1, 4, logDirs::describe),
                 KafkaApi.query(ApiKeys.DESCRIBE_QUORUM, 0, 1, quorum::describe),
                 KafkaApi.query(ApiKeys.ELECT_LEADERS, 0, 2, elections::elect),
-                KafkaApi.of(ApiKeys.LIST_PARTITION_REASSIGNMENTS, 0, 0, AdminApis::noReassignments),
+                KafkaApi.of(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, 0, 1, reassignments::alter),
+                KafkaApi.query(ApiKeys.LIST_PARTITION_REASSIGNMENTS, 0, 0, reassignments::list),
                 KafkaApi.query(ApiKeys.DESCRIBE_ACLS, 1, 3, acls::describe),
                 KafkaApi.of(ApiKeys.CREATE_ACLS, 1, 3, acls::create),
                 KafkaApi.of(ApiKeys.DELETE_ACLS, 1, 3, acls::delete),
@@ -63,12 +60,5 @@ public final class AdminApis {
                 KafkaApi.of(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, 0, 0, users::alter),
                 KafkaApi.query(ApiKeys.DESCRIBE_CLIENT_QUOTAS, 0, 1, quotas::describe),
                 KafkaApi.of(ApiKeys.ALTER_CLIENT_QUOTAS, 0, 1, quotas::alter));
-    }
-
-    /** The replicas of a partition change at a rollover, which is a single step. */
-    private static CompletionStage<ApiMessage> noReassignments(KafkaRequest request) {
-        request.rights().requireOnCluster(Operation.DESCRIBE);
-        return CompletableFuture.completedStage(
-                new ListPartitionReassignmentsResponseData().setErrorMessage(null));
     }
 }

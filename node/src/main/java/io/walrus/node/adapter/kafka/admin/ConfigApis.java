@@ -55,6 +55,13 @@ final class ConfigApis {
     private static final byte APPEND = 2;
     private static final byte SUBTRACT = 3;
 
+    /** Kafka's reassignment tool deletes these from every broker when it has finished. */
+    private static final Set<String> BROKER_THROTTLES =
+            Set.of(
+                    "leader.replication.throttled.rate",
+                    "follower.replication.throttled.rate",
+                    "replica.alter.log.dirs.io.max.bytes.per.second");
+
     private record Edit(String name, byte operation, @Nullable String value) {}
 
     /**
@@ -134,9 +141,7 @@ final class ConfigApis {
 
     private List<ConfigValue> ofTopic(ClusterMetadata view, TopicMetadata topic) {
         return configs.describe(
-                TopicConfigs.setOn(topic),
-                view.retentionOf(topic),
-                TopicConfigs.replicasOf(view, topic));
+                TopicConfigs.setOn(topic), view.retentionOf(topic), view.replicasOf(topic));
     }
 
     /** An empty name asks for the dynamic defaults of all brokers, of which there are none. */
@@ -151,7 +156,7 @@ final class ConfigApis {
         }
         KafkaOptions options = services.options();
         RetentionRule rule = view.retention();
-        int replicas = Math.min(view.replicationFactor(), view.nodes().size());
+        int replicas = view.replicasOf(0);
         var values =
                 new ArrayList<>(
                         List.of(
@@ -319,8 +324,7 @@ final class ConfigApis {
     private void warnAbout(ClusterMetadata view, MetadataCommand applied) {
         if (applied instanceof PartitionCommand.ChangeSettings change) {
             TopicMetadata topic = view.topic(change.topic()).orElseThrow();
-            configs.warnAbout(
-                    view, topic.name(), change.set(), TopicConfigs.replicasOf(view, topic));
+            configs.warnAbout(view, topic.name(), change.set(), view.replicasOf(topic));
         }
     }
 
@@ -328,6 +332,9 @@ final class ConfigApis {
             ClusterCalls calls, ClusterMetadata view, Change change) {
         if (belongsToCluster(change.type()) && !calls.rights().isToken()) {
             calls.rights().requireOnCluster(Operation.ALTER_CONFIGS);
+        }
+        if (onlyClearsThrottles(change)) {
+            return List.of();
         }
         if (change.type() != ConfigResource.Type.TOPIC.id()) {
             throw new InvalidRequestException(
@@ -351,6 +358,13 @@ final class ConfigApis {
                         ? TopicConfigs.ruleAfterChange(view, topic, set, resetsLimit)
                         : topic.retention();
         return TopicConfigs.valid(() -> SettingsChange.replacing(view, topic, set, rule));
+    }
+
+    private static boolean onlyClearsThrottles(Change change) {
+        return change.type() == ConfigResource.Type.BROKER.id()
+                && !change.edits().isEmpty()
+                && change.edits().stream().allMatch(edit -> edit.operation() == DELETE)
+                && change.edits().stream().map(Edit::name).allMatch(BROKER_THROTTLES::contains);
     }
 
     private void apply(Edit edit, Map<String, String> edited) {

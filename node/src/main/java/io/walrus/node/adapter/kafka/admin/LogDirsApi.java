@@ -5,15 +5,11 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
-import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.task.DiskUsage;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
@@ -45,23 +41,12 @@ final class LogDirsApi {
 
     private static List<TopicMetadata> asked(KafkaRequest request, ClusterMetadata view) {
         var topics = request.data(DescribeLogDirsRequestData.class).topics();
-        Stream<TopicMetadata> partitions =
-                topics == null
-                        ? KafkaTopics.all(view).stream()
-                                .flatMap(topic -> view.partitionsOf(topic.name()).stream())
-                        : topics.stream().flatMap(topic -> partitionsOf(view, topic));
-        boolean listsAll = request.rights().mayListAll();
-        Set<Long> seen = new HashSet<>();
-        return partitions
-                .filter(one -> seen.add(one.id()))
-                .filter(one -> listsAll || request.rights().mayDescribe(one.topicName()))
-                .toList();
-    }
-
-    private static Stream<TopicMetadata> partitionsOf(
-            ClusterMetadata view, DescribableLogDirTopic topic) {
-        return topic.partitions().stream()
-                .flatMap(index -> KafkaTopics.partition(view, topic.topic(), index).stream());
+        return RequestParts.listedPartitions(
+                request,
+                view,
+                topics,
+                DescribableLogDirTopic::topic,
+                DescribableLogDirTopic::partitions);
     }
 
     private CompletionStage<DescribeLogDirsResult> measure(List<TopicMetadata> partitions) {

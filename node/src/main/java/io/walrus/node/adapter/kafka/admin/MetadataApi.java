@@ -7,6 +7,7 @@ import io.walrus.node.adapter.kafka.api.Brokers;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
+import io.walrus.node.adapter.kafka.api.PartitionReplicas;
 import io.walrus.node.operation.topic.NewTopic;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.ConcurrencyLimit;
@@ -84,11 +85,15 @@ final class MetadataApi {
     private DescribeClusterResponseData withBrokers(
             KafkaRequest request, DescribeClusterResponseData reply, boolean isCurrent) {
         ClusterMetadata view = services.metadata().view();
-        for (Node broker : services.brokers(request).listing(view, isCurrent).all()) {
+        Brokers brokers = services.brokers(request);
+        List<Node> live = brokers.listing(view, isCurrent).all();
+        boolean listsFenced = request.data(DescribeClusterRequestData.class).includeFencedBrokers();
+        for (Node broker : listsFenced ? brokers.members(view) : live) {
             reply.brokers()
                     .add(
                             new DescribeClusterBroker()
                                     .setBrokerId(broker.id())
+                                    .setIsFenced(!live.contains(broker))
                                     .setHost(broker.host())
                                     .setPort(broker.port())
                                     .setRack(broker.rack()));
@@ -263,18 +268,19 @@ final class MetadataApi {
 
         private MetadataResponsePartition describePartition(TopicMetadata partition) {
             Optional<Node> leader = Brokers.leader(brokers, partition);
-            List<Integer> replicas = partition.lastSegment().replicas();
-            List<Integer> inSync = partition.lastSegment().liveHolders(view, live);
+            var replicas = PartitionReplicas.of(view, partition, live);
+            // Clients of version 0 look up every replica among the brokers, so Kafka sends an
+            // error.
+            boolean omitsOffline = request.version() == 0 && !replicas.offline().isEmpty();
+            Errors ifLed = omitsOffline ? Errors.REPLICA_NOT_AVAILABLE : Errors.NONE;
             return new MetadataResponsePartition()
-                    .setErrorCode(
-                            (leader.isPresent() ? Errors.NONE : Errors.LEADER_NOT_AVAILABLE).code())
+                    .setErrorCode((leader.isPresent() ? ifLed : Errors.LEADER_NOT_AVAILABLE).code())
                     .setPartitionIndex(partition.partition())
                     .setLeaderId(leader.map(Node::id).orElse(-1))
                     .setLeaderEpoch(Brokers.leaderEpoch(partition))
-                    .setReplicaNodes(replicas)
-                    .setIsrNodes(inSync)
-                    .setOfflineReplicas(
-                            replicas.stream().filter(id -> !inSync.contains(id)).toList());
+                    .setReplicaNodes(omitsOffline ? replicas.online() : replicas.all())
+                    .setIsrNodes(replicas.inSync())
+                    .setOfflineReplicas(replicas.offline());
         }
     }
 

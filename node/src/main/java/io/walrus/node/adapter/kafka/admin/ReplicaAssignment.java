@@ -68,6 +68,20 @@ record ReplicaAssignment(List<List<Integer>> partitions) {
                 replicas);
     }
 
+    /** Checks the brokers that a client has named for one partition. */
+    static void check(ClusterMetadata view, List<Integer> nodes) {
+        if (nodes.isEmpty() || nodes.size() > ClusterMetadata.REPLICAS_MAX) {
+            throw new InvalidReplicaAssignmentException(
+                    "a partition must have between 1 and %d replicas, got %d"
+                            .formatted(ClusterMetadata.REPLICAS_MAX, nodes.size()));
+        }
+        if (Set.copyOf(nodes).size() < nodes.size() || !view.nodes().keySet().containsAll(nodes)) {
+            throw new InvalidReplicaAssignmentException(
+                    "the replicas of a partition must be different brokers among %s, got %s"
+                            .formatted(List.copyOf(view.nodes().keySet()), nodes));
+        }
+    }
+
     boolean isGiven() {
         return !partitions.isEmpty();
     }
@@ -88,20 +102,11 @@ record ReplicaAssignment(List<List<Integer>> partitions) {
     private static ReplicaAssignment checked(
             ClusterMetadata view, List<List<Integer>> partitions, int replicas) {
         for (List<Integer> nodes : partitions) {
-            if (nodes.isEmpty() || nodes.size() > ClusterMetadata.REPLICAS_MAX) {
-                throw new InvalidReplicaAssignmentException(
-                        "a partition must have between 1 and %d replicas, got %d"
-                                .formatted(ClusterMetadata.REPLICAS_MAX, nodes.size()));
-            }
+            check(view, nodes);
             if (nodes.size() != replicas) {
                 throw new InvalidReplicaAssignmentException(
                         "every partition of this topic must have %d replica(s), got %s"
                                 .formatted(replicas, nodes));
-            }
-            if (Set.copyOf(nodes).size() < replicas || !view.nodes().keySet().containsAll(nodes)) {
-                throw new InvalidReplicaAssignmentException(
-                        "the replicas of a partition must be different brokers among %s, got %s"
-                                .formatted(List.copyOf(view.nodes().keySet()), nodes));
             }
         }
         return new ReplicaAssignment(partitions);

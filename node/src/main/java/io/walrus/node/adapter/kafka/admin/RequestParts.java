@@ -1,7 +1,9 @@
 package io.walrus.node.adapter.kafka.admin;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.task.ConcurrencyLimit;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,6 +18,7 @@ import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
+import org.jspecify.annotations.Nullable;
 
 /** Runs the parts of a request, such as one change for each of its topics. */
 final class RequestParts {
@@ -56,6 +59,37 @@ final class RequestParts {
             throw new InvalidRequestException("the request names this resource more than once");
         }
         return same.get(0);
+    }
+
+    /**
+     * Returns the partitions of a listing that exist and that its client may see, each of them
+     * once.
+     *
+     * @param topics those that the request names, or null for all
+     */
+    static <T> List<TopicMetadata> listedPartitions(
+            KafkaRequest request,
+            ClusterMetadata view,
+            @Nullable Collection<T> topics,
+            Function<T, String> nameOf,
+            Function<T, List<Integer>> indexesOf) {
+        Map<Long, TopicMetadata> found = new LinkedHashMap<>();
+        if (topics == null) {
+            for (TopicMetadata topic : KafkaTopics.all(view)) {
+                view.partitionsOf(topic.name()).forEach(one -> found.put(one.id(), one));
+            }
+        } else {
+            for (T topic : topics) {
+                for (int index : indexesOf.apply(topic)) {
+                    KafkaTopics.partition(view, nameOf.apply(topic), index)
+                            .ifPresent(one -> found.put(one.id(), one));
+                }
+            }
+        }
+        boolean listsAll = request.rights().mayListAll();
+        return found.values().stream()
+                .filter(one -> listsAll || request.rights().mayDescribe(one.topicName()))
+                .toList();
     }
 
     /** Any other exception is a bug, which fails the whole request. */

@@ -117,7 +117,7 @@ final class TopicApis {
         var unused = TopicConfigs.valid(() -> SettingsChange.ofNewTopic(settings));
         var retention =
                 TopicConfigs.ruleFor(settings, Map.of(), Optional.empty(), view.retention());
-        int actualReplicas = Math.min(view.replicasOf(replicas), view.nodes().size());
+        int actualReplicas = view.replicasOf(replicas);
         result.setErrorMessage(null);
         if (calls.rights().mayOnTopic(Operation.DESCRIBE_CONFIGS, name)) {
             result.setNumPartitions(partitions).setReplicationFactor((short) actualReplicas);
@@ -351,7 +351,7 @@ final class TopicApis {
         }
     }
 
-    /** Returns the new start offset. */
+    /** Returns the new start offset. As in Kafka, an open transaction does not limit it. */
     private static CompletionStage<Long> trim(ClusterCalls calls, ClusterMetadata view, Trim trim) {
         if (!TopicConfigs.deletes(
                 calls.topicFor(Operation.DELETE, view, trim.topic()).settings())) {

@@ -314,7 +314,7 @@ final class TopicConfigs {
                                                         view,
                                                         topic.name(),
                                                         topic.settings(),
-                                                        replicasOf(view, topic))
+                                                        view.replicasOf(topic))
                                                 .isEmpty())
                         .toList();
         affected.stream()
@@ -325,17 +325,13 @@ final class TopicConfigs {
                                         view,
                                         topic.name(),
                                         topic.settings(),
-                                        replicasOf(view, topic)));
+                                        view.replicasOf(topic)));
         if (affected.size() > LOGGED_TOPICS_MAX) {
             LOG.log(
                     System.Logger.Level.WARNING,
                     "{0} more topics have configs that do not take effect as in Kafka",
                     affected.size() - LOGGED_TOPICS_MAX);
         }
-    }
-
-    static int replicasOf(ClusterMetadata view, TopicMetadata topic) {
-        return Math.min(view.replicasOf(topic), view.nodes().size());
     }
 
     private List<String> shortfallsOf(

@@ -61,13 +61,18 @@ public final class Brokers {
      * @param isCurrent whether this node has just caught up with a majority
      */
     public Listing listing(ClusterMetadata view, boolean isCurrent) {
-        List<Node> all = isCurrent ? all(view) : among(view, view.nodes().keySet());
+        List<Node> all = isCurrent ? all(view) : members(view);
         List<Node> others = all.stream().filter(broker -> broker.id() != nodeId).toList();
         if (isCurrent || others.isEmpty()) {
             return new Listing(all, all);
         }
         int turn = Math.floorMod(referrals.getAndIncrement(), others.size());
         return new Listing(all, List.of(others.get(turn)));
+    }
+
+    /** Returns the brokers together with those that are down or draining. */
+    public List<Node> members(ClusterMetadata view) {
+        return among(view, view.nodes().keySet());
     }
 
     private List<Node> among(ClusterMetadata view, Set<Integer> live) {

@@ -38,7 +38,7 @@ public final class DataApis {
         return List.of(
                 new KafkaApi(ApiKeys.PRODUCE, 0, 12, this::produce),
                 new KafkaApi(ApiKeys.FETCH, 4, 17, sessions::fetch),
-                KafkaApi.of(ApiKeys.LIST_OFFSETS, 1, 7, offsets::listOffsets),
+                KafkaApi.of(ApiKeys.LIST_OFFSETS, 1, 11, offsets::listOffsets),
                 KafkaApi.of(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, offsets::epochEnds),
                 KafkaApi.query(
                         ApiKeys.DESCRIBE_PRODUCERS,

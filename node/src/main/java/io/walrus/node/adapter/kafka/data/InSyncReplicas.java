@@ -5,6 +5,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
+import io.walrus.node.adapter.kafka.api.PartitionReplicas;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Applies {@code min.insync.replicas} where it asks for more than every append needs anyway. */
@@ -21,9 +22,9 @@ final class InSyncReplicas {
             return;
         }
         ClusterMetadata view = services.metadata().view();
-        long needed =
-                Math.min(configured, Math.min(view.replicasOf(partition), view.nodes().size()));
-        int inSync = segment.liveHolders(view, services.liveNodes().get()).size();
+        var replicas = PartitionReplicas.of(view, partition, services.liveNodes().get());
+        long needed = Math.min(configured, replicas.all().size());
+        int inSync = replicas.inSync().size();
         if (needed > segment.ackQuorum() && inSync < needed) {
             throw Errors.NOT_ENOUGH_REPLICAS.exception(
                     "the topic's min.insync.replicas requires %d live replicas, found %d; nothing was stored"

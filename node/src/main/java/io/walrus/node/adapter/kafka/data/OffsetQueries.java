@@ -4,7 +4,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.Brokers;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
-import io.walrus.node.operation.read.TopicOffsets;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -33,8 +33,15 @@ final class OffsetQueries {
     /** The first version of ListOffsets whose reply has an epoch. */
     private static final int VERSION_WITH_EPOCH = 4;
 
-    /** The first version that can ask for the maximum timestamp. */
-    private static final int VERSION_WITH_MAX = 7;
+    /** The first version that can ask for each of the special timestamps. */
+    private static final Map<Long, Integer> FIRST_VERSIONS =
+            Map.of(
+                    ListOffsetsRequest.LATEST_TIMESTAMP, 1,
+                    ListOffsetsRequest.EARLIEST_TIMESTAMP, 1,
+                    ListOffsetsRequest.MAX_TIMESTAMP, 7,
+                    ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP, 8,
+                    ListOffsetsRequest.LATEST_TIERED_TIMESTAMP, 9,
+                    ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP, 11);
 
     private final KafkaServices services;
     private final TimestampSearch search;
@@ -57,16 +64,14 @@ final class OffsetQueries {
                 : listOffsets(request, reads, false);
     }
 
-    /**
-     * The start of a partition is in the metadata, where a DeleteRecords may just have moved it.
-     */
+    /** A DeleteRecords or an upload may just have moved a bound in the metadata. */
     private boolean needsCurrentView(KafkaRequest request, ListOffsetsRequestData data) {
         var partitions = new Partitions(services, request);
         for (var topic : data.topics()) {
             for (ListOffsetsPartition wanted : topic.partitions()) {
                 int index = wanted.partitionIndex();
                 if (partitions.isBehind(topic.name(), index, wanted.currentLeaderEpoch())
-                        || wanted.timestamp() == ListOffsetsRequest.EARLIEST_TIMESTAMP) {
+                        || StoredBounds.covers(wanted.timestamp())) {
                     return true;
                 }
             }
@@ -119,17 +124,16 @@ final class OffsetQueries {
         KafkaRequest request = query.request();
         TopicMetadata partition =
                 query.find(topic, wanted.partitionIndex(), wanted.currentLeaderEpoch());
-        if (time == ListOffsetsRequest.EARLIEST_TIMESTAMP) {
+        if (time < 0 && request.version() < FIRST_VERSIONS.getOrDefault(time, Integer.MAX_VALUE)) {
+            throw Errors.UNSUPPORTED_VERSION.exception();
+        }
+        if (StoredBounds.covers(time)) {
             if (!isCurrent && !query.partitions().leads(partition)) {
                 throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
             }
+            long offset = StoredBounds.of(partition, time);
             return CompletableFuture.completedStage(
-                    bound(partition, TopicOffsets.startOf(partition)));
-        }
-        boolean isMax =
-                time == ListOffsetsRequest.MAX_TIMESTAMP && request.version() >= VERSION_WITH_MAX;
-        if (time < ListOffsetsRequest.EARLIEST_TIMESTAMP && !isMax) {
-            throw Errors.UNSUPPORTED_VERSION.exception();
+                    offset == StoredBounds.NONE ? Optional.empty() : bound(partition, offset));
         }
         return query.reads().readCurrent(partition, extent -> list(extent, time, request));
     }

@@ -432,6 +432,8 @@ class AdminApisTest {
 
         assertThat(configOf(broker).get("num.partitions").value()).isEqualTo("2");
         assertThat(configOf(broker).get("node.id").value()).isEqualTo("2");
+        var unthrottle = edit(OpType.DELETE, "leader.replication.throttled.rate", "");
+        admin.incrementalAlterConfigs(Map.of(broker, List.of(unthrottle))).all().get();
         assertFails(
                 admin.incrementalAlterConfigs(
                                 Map.of(broker, List.of(edit(OpType.SET, "num.partitions", "3"))))
