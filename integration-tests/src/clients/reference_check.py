@@ -12,12 +12,13 @@ from dataclasses import dataclass
 
 import install
 from servers import Kafka, Layout, Product
-from shell import SOURCES, background, free_port, run, scratch
+from shell import SOURCES, Command, background, free_port, run, scratch
 from suite_checks import manual_section, plain
 
 LIST = SOURCES / "accepted-differences.ini"
 SEEDS = range(1, 9)
 SECONDS_PER_SEED_MAX = 300
+CHECKS = ("seeds", "node_down")
 ANSWER_CHARS_MAX = 160
 
 # Kafka's defaults would make each compaction and each timeout take ten seconds or more.
@@ -66,7 +67,7 @@ def parse(transcript: str) -> dict[str, list[Comparison]]:
     seeds: dict[str, list[Comparison]] = {}
     current: list[Comparison] = []
     for number, line in enumerate(transcript.splitlines(), 1):
-        if line.startswith("seed "):
+        if line.startswith(("seed ", "phase ")):
             current = seeds[line] = []
         elif line.count("\t") == 3:
             current.append(Comparison(number, *line.split("\t")))
@@ -94,25 +95,66 @@ def judge(transcript: str, cases: Sequence[tuple[str, list[str]]]) -> bool:
     return bool(outcomes) and all(outcomes)
 
 
-def compare(seeds: Sequence[int], product: Product) -> bool:
+def transcribe(command: Command, log_name: str, seconds_max: int, cases: Sequence[tuple[str, list[str]]] = ()) -> bool:
+    """Runs a program that prints the answers of both clusters, and returns whether they agree."""
+    with background(command, log_name) as (process, log):
+        print(f"writing all requests and answers to {log}", flush=True)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            process.wait(seconds_max)
+    transcript = log.read_text()
+    passed = judge(transcript, cases)
+    if process.returncode != 0:
+        print(f"FAILED the comparison did not finish:\n{transcript[-2000:]}")
+    return passed and process.returncode == 0
+
+
+def ports_of(layouts: Sequence[Layout], brokers: int = 3) -> list[str]:
+    return [",".join(map(str, layout.ports[:brokers])) for layout in layouts]
+
+
+def compare_seeds(java: Command, seeds: Sequence[int], product: Product) -> bool:
     cases = read_list()
-    seeds = sorted(set(seeds or SEEDS))
-    *java, jars = install.java()
-    classes = scratch("reference-classes")
-    run(["javac", "-proc:none", "-cp", jars, "-d", classes, *(SOURCES / "reference").glob("*.java")])
     with contextlib.ExitStack() as running:
         broker = Layout([free_port()])
         Kafka(PROMPT_KAFKA).start("reference-kafka", broker, running)
         nodes = Layout([free_port() for _ in range(3)], segment_entries=20)
         product.await_settled(product.start("reference-walrus", nodes, running))
-        ports = [",".join(map(str, layout.ports)) for layout in (broker, nodes)]
-        process, log = running.enter_context(
-            background([*java, f"{jars}:{classes}", "Sequence", *ports, *seeds], "reference"))
-        print(f"writing all requests and answers to {log}", flush=True)
-        with contextlib.suppress(subprocess.TimeoutExpired):
-            process.wait(SECONDS_PER_SEED_MAX * len(seeds))
-    transcript = log.read_text()
-    passed = judge(transcript, cases)
-    if process.returncode != 0:
-        print(f"FAILED the last seed did not finish:\n{transcript[-2000:]}")
-    return passed and process.returncode == 0
+        return transcribe([*java, "Sequence", *ports_of([broker, nodes]), *seeds], "reference",
+                          SECONDS_PER_SEED_MAX * len(seeds), cases)
+
+
+def compare_with_node_down(java: Command, product: Product) -> bool:
+    with contextlib.ExitStack() as running:
+        layouts, thirds = [], []
+        for name, one in {"kafka": Kafka(), "walrus": product}.items():
+            layouts.append(Layout([free_port() for _ in range(3)]))
+            brokers = one.start(f"node-down-{name}", layouts[-1], running)
+            one.await_settled(brokers)
+            thirds.append(brokers[2])
+
+        def phase(name: str, live: int) -> bool:
+            return transcribe([*java, "NodeDown", *ports_of(layouts, live), name], f"reference-{name}",
+                              SECONDS_PER_SEED_MAX)
+
+        outcomes = [phase("up", 3)]
+        for third in thirds:
+            third.stop()
+        outcomes.append(phase("down", 2))
+        for third in thirds:
+            third.launch()
+            third.await_ready()
+        return phase("back", 3) and all(outcomes)
+
+
+def compare(seeds: Sequence[int], checks: Sequence[str], product: Product) -> bool:
+    checks = checks or (["seeds"] if seeds else CHECKS)
+    *java, jars = install.java()
+    classes = scratch("reference-classes")
+    run(["javac", "-proc:none", "-cp", jars, "-d", classes, *(SOURCES / "reference").glob("*.java")])
+    java.append(f"{jars}:{classes}")
+    outcomes = []
+    if "seeds" in checks:
+        outcomes.append(compare_seeds(java, sorted(set(seeds or SEEDS)), product))
+    if "node_down" in checks:
+        outcomes.append(compare_with_node_down(java, product))
+    return all(outcomes)

@@ -163,7 +163,7 @@ final class Topic {
         var request =
                 new ListOffsetsRequestData().setReplicaId(-1).setIsolationLevel(isolation.id());
         request.topics().add(new ListOffsetsTopic().setName(name).setPartitions(List.of(wanted)));
-        return cluster.call(request, 7, ListOffsetsResponseData.class)
+        return cluster.call(request, 11, ListOffsetsResponseData.class)
                 .topics()
                 .get(0)
                 .partitions()
