@@ -75,8 +75,8 @@ final class ModuleMap {
             cli.WalrusCommandLine   : cli.access cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic cli.transaction cli.transfer text
 
             node.security.tls       : text
-            node.security.access    : internal metadata node.task node.task.logging protocol text
-            node.task               : internal protocol report wal.time
+            node.security.access    : internal metadata node.security.tls node.task node.task.logging protocol text
+            node.task               : internal metadata protocol report wal.time
             node.command.demo       : client protocol report
             node.task.logging       : internal node.task
             node.assembly.options   : internal.store metadata node.security.access text wal

@@ -1,5 +1,9 @@
 package io.walrus.node.security;
 
+import io.walrus.node.task.EscapingLogger;
+import java.util.List;
+import java.util.Optional;
+import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.util.JSONObjectUtils;
 import io.walrus.node.assembly.options.OidcSettings;
@@ -15,6 +19,7 @@ import java.util.Map;
 
 /** Downloads a provider's public keys, with the JVM's trust store and proxy settings. It blocks. */
 final class OidcEndpoint {
+    private static final System.Logger LOG = EscapingLogger.named(OidcEndpoint.class.getName());
     private static final int TIMEOUT_MILLIS = 5_000;
     private static final int BODY_BYTES_MAX = 1 << 20;
 
@@ -26,11 +31,36 @@ final class OidcEndpoint {
                         ? discover(settings.issuer())
                         : URI.create(settings.jwksUrl());
         try {
-            return JWKSet.parse(get(url)).toPublicJWKSet();
+            return usableKeysIn(get(url));
         } catch (ParseException malformed) {
             throw new IOException(
                     "expected a JSON Web Key Set at %s: %s".formatted(url, malformed.getMessage()),
                     malformed);
+        }
+    }
+
+    /**
+     * Skips each key that cannot be read, as RFC 7517 asks. The result replaces the known keys even
+     * if it is empty, because the provider has withdrawn them.
+     */
+    private static JWKSet usableKeysIn(String json) throws ParseException {
+        List<Object> listed = JSONObjectUtils.getJSONArray(JSONObjectUtils.parse(json), "keys");
+        if (listed == null) {
+            throw new ParseException("it has no member 'keys'", 0);
+        }
+        return new JWKSet(listed.stream().flatMap(key -> publicKeyOf(key).stream()).toList());
+    }
+
+    private static Optional<JWK> publicKeyOf(Object listed) {
+        try {
+            JWK key = JWK.parse(JSONObjectUtils.getJSONObject(Map.of("key", listed), "key"));
+            return Optional.ofNullable(key.toPublicJWK());
+        } catch (ParseException | RuntimeException unusable) {
+            LOG.log(
+                    System.Logger.Level.DEBUG,
+                    "ignoring a key of the OIDC provider: {0}",
+                    unusable.getMessage());
+            return Optional.empty();
         }
     }
 

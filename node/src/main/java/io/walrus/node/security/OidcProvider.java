@@ -105,7 +105,7 @@ final class OidcProvider implements IdentityProvider {
             return key instanceof RSAKey rsa
                     ? rsa.size() >= RSA_BITS_MIN && token.verify(new RSASSAVerifier(rsa))
                     : token.verify(new ECDSAVerifier(key.toECKey()));
-        } catch (JOSEException unsuitableKey) {
+        } catch (JOSEException | RuntimeException unsuitableKey) {
             return false;
         }
     }

@@ -31,6 +31,10 @@ final class LoopbackProvider implements AutoCloseable {
     final AtomicInteger fetches = new AtomicInteger();
     volatile List<JWK> published = List.of(key);
     volatile boolean isDown;
+
+    /** Replaces the document with the keys, unless it is empty. */
+    volatile String keysText = "";
+
     private final HttpServer server;
 
     LoopbackProvider() {
@@ -51,7 +55,7 @@ final class LoopbackProvider implements AutoCloseable {
         fetches.addAndGet(isForKeys ? 1 : 0);
         String body =
                 isForKeys
-                        ? new JWKSet(published).toString()
+                        ? (keysText.isEmpty() ? new JWKSet(published).toString() : keysText)
                         : JsonObject.of("issuer", issuer(), "jwks_uri", issuer() + "/keys")
                                 .encode();
         try (exchange) {

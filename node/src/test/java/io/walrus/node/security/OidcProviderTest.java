@@ -213,6 +213,31 @@ final class OidcProviderTest {
     }
 
     @Test
+    void unusableKeysNeitherBlockNewOnesNorKeepWithdrawnOnes() {
+        var next = LoopbackProvider.newKey("second");
+        String odd =
+                """
+    {"kty":"EC","crv":"BP-256","x":"AQ","y":"AQ"}, {"kty":"EC","crv":"P-256","x":"AQ","y":"AQ"},
+    {"kty":"RSA"}, {"kty":"RSA","n":"","e":"","x5c":[7]}, {"kty":"AKP"}, {"kty":"oct","k":"AQ"},
+    {"kty":"OKP","crv":"other","x":"AQ"}, {}, null, 7, "key", []
+    """;
+        String token = LoopbackProvider.sign(next, claims());
+
+        server.keysText = "{\"keys\":[%s,%s]}".formatted(odd, next.toPublicJWK());
+        clock.advance(OidcKeys.REFRESH_MILLIS);
+        assertThat(provider.verify(token)).isInstanceOf(IdentityProvider.Accepted.class);
+        assertThat(provider.verify(valid)).isInstanceOf(IdentityProvider.UnknownKey.class);
+
+        server.keysText = "{\"error\":\"try later\"}";
+        clock.advance(OidcKeys.REFRESH_MILLIS);
+        assertThat(provider.verify(token)).isInstanceOf(IdentityProvider.Accepted.class);
+
+        server.keysText = "{\"keys\":[%s]}".formatted(odd);
+        clock.advance(OidcKeys.REFRESH_MILLIS);
+        assertThat(provider.verify(token)).isInstanceOf(IdentityProvider.UnknownKey.class);
+    }
+
+    @Test
     void outageStopsOnlyTokensWithUnknownKeysEvenAfterARestart() {
         server.isDown = true;
         provider.stop();

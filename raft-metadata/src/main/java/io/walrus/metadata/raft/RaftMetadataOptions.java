@@ -1,5 +1,6 @@
 package io.walrus.metadata.raft;
 
+import java.util.function.BiConsumer;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.FeatureLevel;
@@ -42,6 +43,7 @@ public final class RaftMetadataOptions {
     private @Nullable Supplier<ServerSSLOptions> serverTls;
     private @Nullable Supplier<ClientSSLOptions> clientTls;
     private boolean tlsRequired;
+    private BiConsumer<String, String> refusedCallers = (host, reason) -> {};
     private LongSupplier nanoClock = System::nanoTime;
     private int featureLevel = FeatureLevel.NEWEST;
     private int initialFeatureLevel = FeatureLevel.FIRST;
@@ -75,6 +77,7 @@ public final class RaftMetadataOptions {
         serverTls = other.serverTls;
         clientTls = other.clientTls;
         tlsRequired = other.tlsRequired;
+        refusedCallers = other.refusedCallers;
         nanoClock = other.nanoClock;
         featureLevel = other.featureLevel;
         initialFeatureLevel = other.initialFeatureLevel;
@@ -401,6 +404,19 @@ public final class RaftMetadataOptions {
      */
     public RaftMetadataOptions tlsRequired(boolean value) {
         tlsRequired = value;
+        return this;
+    }
+
+    public BiConsumer<String, String> refusedCallers() {
+        return refusedCallers;
+    }
+
+    /**
+     * Sets a listener for callers that fail to prove the shared secret or a certificate. It gets
+     * the caller's IP address and the reason on an event loop, so it must not block.
+     */
+    public RaftMetadataOptions refusedCallers(BiConsumer<String, String> listener) {
+        refusedCallers = Objects.requireNonNull(listener);
         return this;
     }
 

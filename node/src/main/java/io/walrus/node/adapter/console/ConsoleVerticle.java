@@ -92,6 +92,7 @@ public final class ConsoleVerticle extends VerticleBase {
         server = vertx.createHttpServer(serverOptions());
         var connections = new HttpConnections(vertx, options, counts);
         return server.connectionHandler(connections::opened)
+                .exceptionHandler(logins::onConnectionFailure)
                 .requestHandler(
                         request ->
                                 requests.answer(request, connections.isAdmitted(request), unsent))

@@ -109,6 +109,11 @@ final class HttpRequests {
     /** Passwords and signatures are checked on other threads, while the request's body waits. */
     private void logIn(HttpServerRequest request, HttpAnswer answer) {
         String header = isPublic(request.path()) ? null : request.getHeader("Authorization");
+        if (header != null
+                && ShownToken.in(header).isEmpty()
+                && ShownToken.userIn(header).isEmpty()) {
+            logins.refuseMalformed(request.remoteAddress().hostAddress());
+        }
         CompletableFuture<AccessGate> login =
                 logins.gateOf(
                         request.remoteAddress().hostAddress(),

@@ -172,11 +172,14 @@ final class Authentication {
                         && mechanism.equals(OAUTHBEARER)
                         && wanted.equals(OAUTHBEARER);
         if (step != Step.HANDSHAKE && !isRenewal) {
+            login.refuseMalformed(badHandshake());
             return reply.setErrorCode(Errors.ILLEGAL_SASL_STATE.code());
         }
         if (!reply.mechanisms().contains(wanted)) {
             if (MECHANISMS.contains(wanted)) {
                 login.refuse(methodOf(wanted), "", "this listener does not accept " + wanted);
+            } else {
+                login.refuseMalformed(badHandshake());
             }
             return reply.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
         }

@@ -118,6 +118,7 @@ final class KafkaVerticle extends VerticleBase {
 
     private void onHandshakeFailure(Throwable failure) {
         OutOfMemory.check(failure);
+        shared.access().audit().failedHandshake(port.listener(), failure);
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof NotSslRecordException) {
                 shared.log()

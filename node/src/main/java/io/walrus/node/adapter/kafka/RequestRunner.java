@@ -316,6 +316,7 @@ final class RequestRunner {
                     new SaslAuthenticateResponseData()
                             .setErrorCode(Errors.ILLEGAL_SASL_STATE.code())
                             .setErrorMessage("expected SaslHandshake before SaslAuthenticate");
+            authentication.gate().login().refuseMalformed(reply.errorMessage());
             return send(request, reply, reply.errorMessage());
         }
         Optional<String> refusal = authentication.refusal().or(authentication.gate()::outage);

@@ -1,5 +1,8 @@
 package io.walrus.node.adapter.tcp;
 
+import io.walrus.protocol.CommandRefused;
+import io.walrus.protocol.Verb;
+import io.walrus.protocol.Refusal;
 import io.vertx.core.Context;
 import io.walrus.internal.WebTokens;
 import io.walrus.node.security.access.Login;
@@ -61,6 +64,14 @@ final class AuthRequests {
                                             .outcome()
                                             .thenCompose(
                                                     before -> login.authenticateBearer(token))));
+        }
+    }
+
+    /** Records an AUTH that could not be parsed, but not the message, which may quote a secret. */
+    void onMalformed(Refusal refusal) {
+        if (refusal instanceof CommandRefused refused
+                && refused.message().contains(Verb.AUTH.usage())) {
+            login.refuseMalformed("expected " + Verb.AUTH.usage());
         }
     }
 

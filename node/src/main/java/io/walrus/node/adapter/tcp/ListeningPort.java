@@ -41,6 +41,11 @@ public final class ListeningPort {
         this.tls = tls;
     }
 
+    /** Returns the listener's name, which is empty for the default one. */
+    public String listener() {
+        return listener;
+    }
+
     /** Starts a server on the caller's event loop, once the caller has set its handlers. */
     public Future<NetServer> listen(Vertx vertx, UnaryOperator<NetServer> withHandlers) {
         var net =

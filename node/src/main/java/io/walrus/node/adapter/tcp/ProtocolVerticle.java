@@ -71,7 +71,11 @@ public final class ProtocolVerticle extends VerticleBase {
     @Override
     public Future<?> start() {
 
-        return port.listen(vertx, created -> created.connectHandler(this::serve))
+        return port.listen(
+                        vertx,
+                        created ->
+                                created.connectHandler(this::serve)
+                                        .exceptionHandler(this::onHandshakeFailure))
                 .onSuccess(listening -> server = listening);
     }
 
@@ -146,6 +150,11 @@ public final class ProtocolVerticle extends VerticleBase {
         boolean isPeerToken(String token) {
             return peerTokens.test(token);
         }
+    }
+
+    private void onHandshakeFailure(Throwable failure) {
+        OutOfMemory.check(failure);
+        services.access().audit().failedHandshake(port.listener(), failure);
     }
 
     private void serve(NetSocket socket) {

@@ -347,6 +347,7 @@ final class RequestDispatcher {
     private void ask(
             Request request, Function<Command, Requester> requesters, Consumer<Reply> answer) {
         if (request instanceof Refusal refusal) {
+            logins.onMalformed(refusal);
             answer.accept(refusal.toReply());
             return;
         }

@@ -1,5 +1,7 @@
 package io.walrus.node.security.access;
 
+import io.walrus.node.security.tls.ClientCertificates;
+import java.util.Set;
 import io.walrus.node.security.access.AuditEvent.Client;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.logging.AuditSink;
@@ -41,6 +43,28 @@ public final class AuditLog {
     /** Records a failed login. The user is empty unless the client named a known one. */
     public void refusedLogin(Origin origin, LoginMethod method, String user, String reason) {
         add(Client.of(user, origin), "logins", "log in with " + method, reason);
+    }
+
+    /** Records a failed TLS handshake, if the client's certificate was the reason. */
+    public void failedHandshake(String listener, Throwable failure) {
+        ClientCertificates.ifRefused(
+                failure,
+                (host, reason) ->
+                        refusedLogin(
+                                new Origin(listener, Set.of(), host, Optional.empty()),
+                                LoginMethod.CERTIFICATE,
+                                "",
+                                reason));
+    }
+
+    /** Records a caller of the Raft port that has failed to prove itself. */
+    public void refusedNode(String host, String reason) {
+        refusedAttempt(Origin.of(host), "log in as a node", reason);
+    }
+
+    /** Records an attempt that used none of the {@linkplain LoginMethod methods} of clients. */
+    void refusedAttempt(Origin origin, String action, String reason) {
+        add(Client.of("", origin), "logins", action, reason);
     }
 
     /** Records an action that no client asked for. */

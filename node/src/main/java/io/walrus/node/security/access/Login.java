@@ -75,6 +75,7 @@ public final class Login {
             new AtomicReference<>(new Session(Identity.ANONYMOUS, null));
 
     private volatile long graceEndMillis;
+    private volatile Runnable lastRefusal = () -> {};
 
     Login(AccessControl control, Origin origin) {
         this.control = control;
@@ -238,8 +239,21 @@ public final class Login {
         boolean isKnown =
                 rules.policy().users().containsKey(user)
                         || rules.tokens().users().containsKey(user);
-        control.audit().refusedLogin(origin, method, isKnown ? user : "", reason);
+        Runnable record =
+                () -> control.audit().refusedLogin(origin, method, isKnown ? user : "", reason);
+        lastRefusal = record;
+        record.run();
         return new Outcome(reason, false);
+    }
+
+    /** Records the latest failed attempt again, for a repetition that was not checked anew. */
+    void repeatRefusal() {
+        lastRefusal.run();
+    }
+
+    /** Records an attempt that is too malformed to have a method. */
+    public void refuseMalformed(String reason) {
+        control.audit().refusedAttempt(origin, "log in", reason);
     }
 
     private LoginMethod methodOf(String token) {

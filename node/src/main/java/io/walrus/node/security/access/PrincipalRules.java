@@ -19,7 +19,8 @@ public final class PrincipalRules {
                     "\\s*(?:DEFAULT|RULE:" + PART + "/" + PART + "/([LU]?))\\s*(?:,\\s*|\\z)");
     private static final Pattern RESERVED =
             Pattern.compile(
-                    "\\s*|\\*|ANONYMOUS|(token|oidc|node):.*|.*\\p{Cntrl}.*", Pattern.DOTALL);
+                    "\\s*|\\*|ANONYMOUS|(token|oidc|node|client-id):.*|.*\\p{Cntrl}.*",
+                    Pattern.DOTALL);
 
     /** Uses the whole subject. */
     public static final PrincipalRules DEFAULT = parse("DEFAULT");
@@ -78,7 +79,9 @@ public final class PrincipalRules {
         }
     }
 
-    /** Returns empty if no rule matches, or if the name belongs to another kind of login. */
+    /**
+     * Returns empty if no rule matches, or if the name belongs to another kind of login or quota.
+     */
     Optional<String> userOf(String subject) {
         return rules.stream()
                 .filter(rule -> rule.pattern().matcher(subject).matches())

@@ -59,17 +59,37 @@ public final class RequestLogins {
             gates.clear();
             checkedWith = rules;
         }
-        CompletableFuture<AccessGate> gate =
-                gates.compute(
-                        TokenHash.of(salt + host + " " + token),
-                        (key, known) ->
-                                known == null || known.isCompletedExceptionally()
-                                        ? logIn(host, token)
-                                        : known);
+        String key = TokenHash.of(salt + host + " " + token);
+        CompletableFuture<AccessGate> known = gates.get(key);
+        if (known != null && !known.isCompletedExceptionally()) {
+            return known.thenApply(
+                    same -> {
+                        same.login().repeatRefusal();
+                        return same;
+                    });
+        }
+        CompletableFuture<AccessGate> gate = logIn(host, token);
+        gates.put(key, gate);
         if (gates.size() > REMEMBERED_MAX) {
             gates.remove(gates.keySet().iterator().next());
         }
         return gate;
+    }
+
+    /** Records a request whose credentials cannot be read, if the node requires a login. */
+    public void refuseMalformed(String host) {
+        if (control.rules().isEnforced()) {
+            control.audit()
+                    .refusedAttempt(
+                            Origin.of(host),
+                            "log in",
+                            "expected Basic or Bearer credentials in the Authorization header");
+        }
+    }
+
+    /** Records a connection that has failed, if its certificate was the reason. */
+    public void onConnectionFailure(Throwable failure) {
+        control.audit().failedHandshake("", failure);
     }
 
     private CompletableFuture<AccessGate> logIn(String host, String token) {

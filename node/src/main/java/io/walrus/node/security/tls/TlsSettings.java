@@ -1,5 +1,6 @@
 package io.walrus.node.security.tls;
 
+import javax.net.ssl.X509ExtendedTrustManager;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.PemKeyCertOptions;
@@ -85,7 +86,7 @@ public final class TlsSettings {
             var factory =
                     TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             factory.init(store);
-            return (X509TrustManager) factory.getTrustManagers()[0];
+            return new ClientCertificates((X509ExtendedTrustManager) factory.getTrustManagers()[0]);
         } catch (GeneralSecurityException unusable) {
             throw new IOException(
                     "--tls-ca: cannot use these certificates: " + unusable.getMessage(), unusable);

@@ -38,7 +38,8 @@ final class PortBinding {
                                         new PortSecurity.Tls(
                                                 server,
                                                 options.clientTls().orElseThrow(),
-                                                options.tlsRequired())));
+                                                options.tlsRequired())),
+                options.refusedCallers());
     }
 
     static String advertised(RaftMetadataOptions options, int boundPort) {

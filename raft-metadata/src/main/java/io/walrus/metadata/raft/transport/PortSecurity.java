@@ -1,5 +1,6 @@
 package io.walrus.metadata.raft.transport;
 
+import java.util.function.BiConsumer;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.ServerSSLOptions;
@@ -20,8 +21,11 @@ import java.util.function.Supplier;
  *   ═ TLS handshake ═
  *   ◄══ challenge ══      the hellos follow, as on a plain connection
  * </pre>
+ *
+ * @param refusedCallers gets the address of each caller that fails to prove itself, and the reason
  */
-public record PortSecurity(String secret, Optional<Tls> tls) {
+public record PortSecurity(
+        String secret, Optional<Tls> tls, BiConsumer<String, String> refusedCallers) {
     /** Earlier releases take this for a part of the random challenge. */
     static final String TLS_OFFER = ";tls";
 
@@ -36,6 +40,10 @@ public record PortSecurity(String secret, Optional<Tls> tls) {
             Supplier<ServerSSLOptions> server,
             Supplier<ClientSSLOptions> client,
             boolean isRequired) {}
+
+    public PortSecurity(String secret, Optional<Tls> tls) {
+        this(secret, tls, (host, reason) -> {});
+    }
 
     boolean requiresTls() {
         return tls.filter(Tls::isRequired).isPresent();

@@ -25,7 +25,10 @@ final class PortSession {
             "the called node accepts only TLS on its Raft port. Start the calling node with the"
                     + " same release, --tls-cert and --raft-tls optional or required";
 
+    private static final String WRONG_SECRET = "the shared secret does not match";
+
     private final NetSocket socket;
+    private final String host;
     private final MemberPolicy policy;
     private final PortSecurity security;
     private final String challenge;
@@ -42,6 +45,7 @@ final class PortSession {
             String challenge,
             Consumer<IncomingCall> requests) {
         this.socket = socket;
+        this.host = socket.remoteAddress() == null ? "" : socket.remoteAddress().hostAddress();
         this.policy = policy;
         this.security = security;
         this.challenge =
@@ -138,7 +142,11 @@ final class PortSession {
         Buffer accepted = new PortFrame(PortFrame.REPLY, 0, PortNames.TLS, new byte[0]).encoded();
         socket.upgradeToSsl(tls.server().get(), accepted)
                 .onSuccess(upgraded -> sendChallenge())
-                .onFailure(failure -> close());
+                .onFailure(
+                        failure -> {
+                            reportRefusal("the TLS handshake failed: " + failure.getMessage());
+                            close();
+                        });
     }
 
     private void greet(PortFrame frame) {
@@ -147,12 +155,14 @@ final class PortSession {
             return;
         }
         if (security.requiresTls() && !socket.isSsl()) {
+            reportRefusal("the caller did not use TLS");
             refuse(frame.callId(), TLS_REQUIRED);
             return;
         }
         Hello hello = codec.decode("hello", Hello.class, frame.body());
         if (!hello.isProved(Hello.Side.CALLER, challenge, security.proofKey(socket))) {
-            refuse(frame.callId(), "the shared secret does not match");
+            reportRefusal(WRONG_SECRET);
+            refuse(frame.callId(), WRONG_SECRET);
             return;
         }
         policy.heard(hello);
@@ -239,6 +249,10 @@ final class PortSession {
             return;
         }
         requests.accept(new Call(frame));
+    }
+
+    private void reportRefusal(String reason) {
+        security.refusedCallers().accept(host, reason);
     }
 
     private void refuse(long callId, String message) {
