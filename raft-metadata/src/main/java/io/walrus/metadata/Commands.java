@@ -122,6 +122,9 @@ final class Commands {
         if (command instanceof PartitionCommand onPartitions) {
             return PartitionCommands.apply(state, onPartitions);
         }
+        if (command instanceof WithinShare charged) {
+            return charged.applyTo(state);
+        }
         if (command instanceof PatchProducers patch) {
             return PartitionCommands.patch(state, patch);
         }

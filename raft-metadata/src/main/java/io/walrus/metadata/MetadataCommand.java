@@ -64,7 +64,8 @@ public sealed interface MetadataCommand
                     SetReplicas,
                     SetRetention,
                     PartitionCommand,
-                    PatchProducers {}
+                    PatchProducers,
+                    WithinShare {}
 
     /** A change to a topic's shared cursor or to a named one. */
     sealed interface OfCursors extends MetadataCommand

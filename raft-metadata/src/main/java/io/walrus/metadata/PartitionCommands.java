@@ -108,7 +108,11 @@ final class PartitionCommands {
                             .withRetention(topic.retention())
                             .withReads(topic.reads())
                             .withSettings(topic.settings());
-            next = withNew(next, added.withNamedCursors(cursors));
+            next =
+                    withNew(
+                            next,
+                            added.withNamedCursors(cursors)
+                                    .withCursorCreators(topic.cursorCreators()));
         }
         return next;
     }

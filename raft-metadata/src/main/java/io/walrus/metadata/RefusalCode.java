@@ -55,7 +55,9 @@ public enum RefusalCode {
     /** The settings would exceed the limits of {@link TopicSettings} or {@link AccessPolicy}. */
     TOO_MANY_SETTINGS(false),
     /** The command needs a higher {@link FeatureLevel}, which an operator must enable first. */
-    UPGRADE_REQUIRED(false);
+    UPGRADE_REQUIRED(false),
+    /** A user would hold more than {@linkplain WithinShare its share} of a limit. */
+    OVER_SHARE(false);
 
     private final boolean retryable;
 

@@ -138,11 +138,7 @@ final class TopicCommands {
             return gone(state, command.topic());
         }
         return topic.namedCursors().containsKey(command.name())
-                ? Commands.changed(
-                        state.withTopic(
-                                topic.withNamedCursors(
-                                        ClusterMetadata.without(
-                                                topic.namedCursors(), command.name()))))
+                ? Commands.changed(state.withTopic(topic.withoutNamedCursor(command.name())))
                 : Commands.unchanged(state);
     }
 

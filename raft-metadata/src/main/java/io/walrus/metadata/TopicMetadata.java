@@ -36,6 +36,9 @@ import java.util.stream.Stream;
  * @param transactions the transactions that cross segments; empty before the first transaction
  * @param removedHoles how many offsets directly before the first segment are known to have been
  *     holes, so that a reader there has missed nothing
+ * @param creator the user whose {@linkplain WithinShare share} the partition counts towards, or
+ *     empty
+ * @param cursorCreators likewise for the named cursors that count towards a share, by their names
  */
 public record TopicMetadata(
         String name,
@@ -53,7 +56,9 @@ public record TopicMetadata(
         Optional<ProducerCheckpoint> producers,
         Optional<CompactionState> compaction,
         Optional<TransactionCheckpoint> transactions,
-        long removedHoles) {
+        long removedHoles,
+        String creator,
+        SortedMap<String, String> cursorCreators) {
 
     /** The maximum number of removed segments whose entry counts are remembered. */
     static final int REMOVED_MAX = 100;
@@ -67,6 +72,11 @@ public record TopicMetadata(
         Objects.requireNonNull(producers, "producers");
         Objects.requireNonNull(compaction, "compaction");
         Objects.requireNonNull(transactions, "transactions");
+        Objects.requireNonNull(creator, "creator");
+        cursorCreators =
+                cursorCreators.isEmpty()
+                        ? Collections.emptySortedMap()
+                        : ClusterMetadata.shared(cursorCreators);
         settings = TopicSettings.checked(settings);
         segments = List.copyOf(segments);
         removedCounts = List.copyOf(removedCounts);
@@ -77,6 +87,45 @@ public record TopicMetadata(
         if (segments.isEmpty()) {
             throw new IllegalArgumentException("a topic must have at least one segment: " + name);
         }
+    }
+
+    /** Creates a topic that counts towards no user's share. */
+    public TopicMetadata(
+            String name,
+            long id,
+            List<SegmentMetadata> segments,
+            CursorPosition cursor,
+            SortedMap<String, CursorPosition> namedCursors,
+            ReadRule reads,
+            int replicas,
+            Optional<RetentionRule> retention,
+            List<Long> removedCounts,
+            int partitions,
+            SortedMap<String, String> settings,
+            Optional<TrimPoint> trim,
+            Optional<ProducerCheckpoint> producers,
+            Optional<CompactionState> compaction,
+            Optional<TransactionCheckpoint> transactions,
+            long removedHoles) {
+        this(
+                name,
+                id,
+                segments,
+                cursor,
+                namedCursors,
+                reads,
+                replicas,
+                retention,
+                removedCounts,
+                partitions,
+                settings,
+                trim,
+                producers,
+                compaction,
+                transactions,
+                removedHoles,
+                "",
+                Collections.emptySortedMap());
     }
 
     /** Creates a topic that remembers no removed holes. */
@@ -211,6 +260,23 @@ public record TopicMetadata(
 
     TopicMetadata withNamedCursors(SortedMap<String, CursorPosition> cursors) {
         return edited(draft -> draft.namedCursors = cursors);
+    }
+
+    TopicMetadata withoutNamedCursor(String cursorName) {
+        return withNamedCursors(ClusterMetadata.without(namedCursors, cursorName))
+                .withCursorCreators(ClusterMetadata.without(cursorCreators, cursorName));
+    }
+
+    TopicMetadata withCreator(String user) {
+        return edited(draft -> draft.creator = user);
+    }
+
+    TopicMetadata withCursorCreator(String cursorName, String user) {
+        return withCursorCreators(ClusterMetadata.with(cursorCreators, cursorName, user));
+    }
+
+    TopicMetadata withCursorCreators(SortedMap<String, String> users) {
+        return edited(draft -> draft.cursorCreators = users);
     }
 
     TopicMetadata withReads(ReadRule next) {
@@ -655,6 +721,8 @@ public record TopicMetadata(
         Optional<CompactionState> compaction = TopicMetadata.this.compaction;
         Optional<TransactionCheckpoint> transactions = TopicMetadata.this.transactions;
         long removedHoles = TopicMetadata.this.removedHoles;
+        String creator = TopicMetadata.this.creator;
+        SortedMap<String, String> cursorCreators = TopicMetadata.this.cursorCreators;
 
         TopicMetadata build() {
             return new TopicMetadata(
@@ -673,7 +741,9 @@ public record TopicMetadata(
                     producers,
                     compaction,
                     transactions,
-                    removedHoles);
+                    removedHoles,
+                    creator,
+                    cursorCreators);
         }
     }
 }

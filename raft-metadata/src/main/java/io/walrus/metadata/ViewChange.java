@@ -62,6 +62,9 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
     }
 
     private static boolean isAboutAllPartitions(MetadataCommand command) {
+        if (command instanceof WithinShare charged) {
+            return isAboutAllPartitions(charged.change());
+        }
         return command instanceof MetadataCommand.DeleteTopic
                 || command instanceof MetadataCommand.SetReads
                 || command instanceof MetadataCommand.SetRetention

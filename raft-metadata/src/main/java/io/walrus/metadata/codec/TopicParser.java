@@ -76,6 +76,8 @@ final class TopicParser {
         Optional<CompactionState> compaction = Optional.empty();
         Optional<TransactionCheckpoint> transactions = Optional.empty();
         long removedHoles = 0;
+        String creator = "";
+        SortedMap<String, String> cursorCreators = Collections.emptySortedMap();
         expect(JsonToken.START_OBJECT);
         while (nextField()) {
             switch (parser.currentName()) {
@@ -95,6 +97,8 @@ final class TopicParser {
                 case "compaction" -> compaction = optional(CompactionState.class);
                 case "transactions" -> transactions = optional(TransactionCheckpoint.class);
                 case "removedHoles" -> removedHoles = parser.getLongValue();
+                case "creator" -> creator = text();
+                case "cursorCreators" -> cursorCreators = map(this::text);
                 default -> throw unknownField();
             }
         }
@@ -114,7 +118,9 @@ final class TopicParser {
                 producers,
                 compaction,
                 transactions,
-                removedHoles);
+                removedHoles,
+                creator,
+                cursorCreators);
     }
 
     @SuppressWarnings("NullableOptional") // Null is a missing field, and empty is a JSON null.

@@ -1,5 +1,6 @@
 package io.walrus.metadata.codec;
 
+import io.walrus.metadata.WithinShare;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
@@ -149,6 +150,7 @@ final class TypeNames {
         @JsonSubTypes.Type(
                 value = TransactionChange.EndTransaction.class,
                 name = "end-transaction"),
+        @JsonSubTypes.Type(value = WithinShare.class, name = "within-share"),
         @JsonSubTypes.Type(value = InGeneration.class, name = "in-generation"),
         @JsonSubTypes.Type(value = MetadataCommand.Barrier.class, name = "barrier"),
         @JsonSubTypes.Type(value = OperationsCommand.DropReplica.class, name = "drop-replica")
@@ -212,7 +214,9 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CompactionState> compaction,
             @JsonInclude(JsonInclude.Include.NON_ABSENT)
                     Optional<TransactionCheckpoint> transactions,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long removedHoles) {}
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long removedHoles,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String creator,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<String, String> cursorCreators) {}
 
     /** A store without claims is written as level 10 wrote it. */
     record OfTiering(
