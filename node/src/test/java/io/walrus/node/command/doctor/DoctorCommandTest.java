@@ -114,7 +114,7 @@ class DoctorCommandTest {
 
         assertThat(text())
                 .containsPattern("(?m)^ok +objects +wrote")
-                .containsPattern("(?m)^hurts +objects +cannot write")
+                .containsPattern("(?m)^hurts +objects +reading .* failed")
                 .containsPattern("(?m)^note +objects .*does not exist");
         assertThat(store).isEmptyDirectory();
     }
