@@ -270,7 +270,9 @@ public final class RetentionMonitor {
                         });
     }
 
-    /** Without a rule, only the first entry of the open segment sets the time of the next check. */
+    /**
+     * Without a limit, only the first entry of the open segment sets the time of the next check.
+     */
     private CompletionStage<Map<Integer, SegmentSize>> measure(
             TopicMetadata topic, RetentionRule rule) {
         if (!rule.equals(RetentionRule.EVERYTHING)) {
@@ -279,7 +281,7 @@ public final class RetentionMonitor {
         return sizes.ofOpen(topic)
                 .thenApply(
                         open -> {
-                            if (!open.isEmpty()) {
+                            if (!open.isEmpty() && !TieredSeal.dependsOnSize(topic.settings())) {
                                 due.ignoreAppends(topic.name());
                             }
                             return open;

@@ -22,7 +22,8 @@ import java.util.concurrent.TimeUnit;
  * What a rule removes from a topic at one moment. Pure.
  *
  * <p>Only sealed segments are compressed and compacted. The open segment is therefore sealed at the
- * age that its {@link SegmentLimits} set, or after an hour if it is worth compressing.
+ * age that its {@link SegmentLimits} set, or after an hour if it is worth compressing. In a tiered
+ * topic, {@link TieredSeal} sets a deadline too.
  *
  * @param before the first segment that stays
  * @param segments how many are removed
@@ -145,7 +146,12 @@ public record RetentionPlan(
     static boolean sealsByAge(ClusterMetadata view, TopicMetadata topic) {
         return view.featureLevel() >= FeatureLevel.RECOVERY
                 && (SegmentLimits.of(topic).ageMillisMax() < Long.MAX_VALUE
+                        || isUploaded(view, topic)
                         || TopicSettings.isCompressionEnabled(topic.settings()));
+    }
+
+    private static boolean isUploaded(ClusterMetadata view, TopicMetadata topic) {
+        return topic.isTiered() && view.tiering().isPresent();
     }
 
     /** When the open segment is due by age, or may have grown enough to be compressed. */
@@ -166,6 +172,17 @@ public record RetentionPlan(
                             : CROWDED_QUIET_MILLIS;
             boolean isTooSmall = age >= quiet && open.bytes() < QUIET_BYTES_MIN;
             left = Math.min(left, isTooSmall ? QUIET_MILLIS : quiet - age);
+        }
+        if (isUploaded(facts.view(), topic)) {
+            int sealed = topic.lastSegment().number() - topic.firstSegment().number();
+            long ageMax =
+                    TieredSeal.ageMillis(
+                            topic.settings(),
+                            facts.rule(),
+                            open,
+                            sealed,
+                            SegmentLimits.hasBacklog(topic));
+            left = Math.min(left, ageMax - age);
         }
         return after(facts.latestMillis(), left);
     }
@@ -359,7 +376,7 @@ public record RetentionPlan(
         return reader.compareTo(new CursorPosition(last.number(), facts.count(last))) >= 0;
     }
 
-    private static boolean isLargePart(long amount, long limit) {
+    static boolean isLargePart(long amount, long limit) {
         return limit > 0 && amount >= Math.max(1, limit / PARTS);
     }
 }

@@ -45,11 +45,20 @@ public record SegmentLimits(long bytesMax, long ageMillisMax) {
         return hasTooMany(topic, 0) && !hasTooMany(topic, 1) && !setOn(topic).equals(NONE);
     }
 
-    private static boolean hasTooMany(TopicMetadata topic, int excess) {
+    /** Returns whether {@link #SEGMENTS_MAX} small segments are waiting. */
+    public static boolean hasBacklog(TopicMetadata topic) {
+        return hasBacklog(topic, 0);
+    }
+
+    private static boolean hasBacklog(TopicMetadata topic, int excess) {
         List<SegmentMetadata> segments = topic.segments();
         int at = segments.size() - SEGMENTS_MAX - excess;
+        return at >= 0 && isWaiting(topic, segments.get(at));
+    }
+
+    private static boolean hasTooMany(TopicMetadata topic, int excess) {
         int retained = topic.lastSegment().number() - topic.firstSegment().number() + 1;
-        return (at >= 0 && isWaiting(topic, segments.get(at)))
+        return hasBacklog(topic, excess)
                 || (retained >= RETAINED_MAX + excess && !topic.wasCompacted());
     }
 
