@@ -14,6 +14,7 @@ public record ScrubReport(List<Node> nodes) {
      * @param isOverdue whether no pass has finished for two intervals
      * @param running the pass in progress
      * @param last the last full pass
+     * @param store the scrub of the object store, if this node is the one that does it
      */
     public record Node(
             int id,
@@ -21,7 +22,19 @@ public record ScrubReport(List<Node> nodes) {
             long intervalMillis,
             boolean isOverdue,
             Optional<Pass> running,
-            Optional<Pass> last) {
+            Optional<Pass> last,
+            Optional<Store> store) {
+
+        /** Creates the row of a node that does not scrub the object store. */
+        public Node(
+                int id,
+                Optional<String> problem,
+                long intervalMillis,
+                boolean isOverdue,
+                Optional<Pass> running,
+                Optional<Pass> last) {
+            this(id, problem, intervalMillis, isOverdue, running, last, Optional.empty());
+        }
 
         /** Returns the row of a node that has not answered. */
         public static Node unknown(int id, String problem) {
@@ -50,4 +63,25 @@ public record ScrubReport(List<Node> nodes) {
             long bytes,
             long damagedSegments,
             String lastDamaged) {}
+
+    /**
+     * The running pass over the cluster's objects, or else the last one.
+     *
+     * @param objects the number of objects and manifests that it has checked
+     * @param readObjects how many of those objects it has read in full
+     * @param bytes their size
+     * @param damagedObjects how many objects were missing or damaged
+     * @param lastDamaged names the last of those; empty if there is none
+     * @param skippedObjects how many further objects it could not check
+     * @param problem the outage that delays the pass, or else why it has last skipped an object
+     */
+    public record Store(
+            boolean isRunning,
+            long objects,
+            long readObjects,
+            long bytes,
+            long damagedObjects,
+            String lastDamaged,
+            long skippedObjects,
+            Optional<String> problem) {}
 }

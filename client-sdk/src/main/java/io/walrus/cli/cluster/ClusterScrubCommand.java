@@ -14,6 +14,7 @@ import io.walrus.report.ReportJson;
 import io.walrus.report.ScrubReport;
 import io.walrus.report.ScrubReport.Node;
 import io.walrus.report.ScrubReport.Pass;
+import io.walrus.report.ScrubReport.Store;
 import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
@@ -30,11 +31,12 @@ import picocli.CommandLine.Option;
         name = "scrub",
         description = {
             "Check the stored entries on all nodes for damage, and repair it from other replicas.",
-            "Each node starts a pass in the background, or continues the one that is running."
+            "Each node starts a pass in the background, or continues the one that is running.",
+            "One node also checks the objects in the object store."
         },
         footer = {
             "",
-            "The exit code is 1 if a node does not take part, or if a pass that --wait has awaited found damage."
+            "The exit code is 1 if a node does not take part, or if a pass that --wait has awaited found damage or could not check all objects."
         })
 final class ClusterScrubCommand extends ServerCommand implements Runnable {
 
@@ -43,6 +45,11 @@ final class ClusterScrubCommand extends ServerCommand implements Runnable {
 
     /** A node that is silent for a moment does not end the wait for its pass. */
     private static final int SILENT_POLLS_MAX = 20;
+
+    /** The wait for the object store ends once a problem has lasted for about half a minute. */
+    private static final int TROUBLED_POLLS_MAX = 120;
+
+    private int troubledPolls;
 
     @Mixin private FormatOption output;
 
@@ -65,6 +72,7 @@ final class ClusterScrubCommand extends ServerCommand implements Runnable {
             root().writeLine(ReportJson.write(new ScrubReport(nodes)).encode());
         } else if (waits || onlyShows) {
             root().writeLine(table(nodes));
+            storesOf(nodes).forEach(store -> root().writeLine(summaryOf(store)));
         } else {
             long count = nodes.stream().filter(node -> node.problem().isEmpty()).count();
             root().note(
@@ -91,13 +99,11 @@ final class ClusterScrubCommand extends ServerCommand implements Runnable {
         var rows = new TreeMap<Integer, Node>();
         var heardAtPoll = new TreeMap<Integer, Integer>();
         first.forEach(node -> rows.put(node.id(), node));
-        for (int poll = 1;
-                rows.values().stream().anyMatch(ClusterScrubCommand::isRunning);
-                poll++) {
+        for (int poll = 1; rows.values().stream().anyMatch(this::isAwaited); poll++) {
             connection.pause(POLL_MILLIS);
             List<Node> answers = ask(connection, false);
-            for (Node awaited :
-                    rows.values().stream().filter(ClusterScrubCommand::isRunning).toList()) {
+            troubledPolls = hasStoreProblem(answers) ? troubledPolls + 1 : 0;
+            for (Node awaited : rows.values().stream().filter(this::isAwaited).toList()) {
                 Node now = rowOf(awaited.id(), answers);
                 if (now.problem().isEmpty()
                         || poll - heardAtPoll.getOrDefault(now.id(), 0) >= SILENT_POLLS_MAX) {
@@ -107,6 +113,7 @@ final class ClusterScrubCommand extends ServerCommand implements Runnable {
             }
             if (poll % POLLS_PER_NOTE == 0) {
                 root().note(progress(answers));
+                storesOf(answers).forEach(store -> root().note(summaryOf(store)));
             }
         }
         return List.copyOf(rows.values());
@@ -119,8 +126,29 @@ final class ClusterScrubCommand extends ServerCommand implements Runnable {
                 .orElseGet(() -> Node.unknown(id, "it has left the cluster"));
     }
 
-    private static boolean isRunning(Node node) {
-        return node.running().isPresent();
+    private boolean isAwaited(Node node) {
+        return node.running().isPresent()
+                || (node.store().filter(Store::isRunning).isPresent()
+                        && troubledPolls < TROUBLED_POLLS_MAX);
+    }
+
+    private static List<Store> storesOf(List<Node> nodes) {
+        return nodes.stream().flatMap(node -> node.store().stream()).toList();
+    }
+
+    private static boolean hasStoreProblem(List<Node> nodes) {
+        return storesOf(nodes).stream().anyMatch(store -> store.problem().isPresent());
+    }
+
+    private static String summaryOf(Store store) {
+        return "Objects in the store%s: %,d checked, %,d read in full (%s), %,d missing or damaged, %,d skipped."
+                .formatted(
+                        store.isRunning() ? " so far" : "",
+                        store.objects(),
+                        store.readObjects(),
+                        ByteSize.text(store.bytes()),
+                        store.damagedObjects(),
+                        store.skippedObjects());
     }
 
     private static String progress(List<Node> nodes) {
@@ -188,6 +216,10 @@ final class ClusterScrubCommand extends ServerCommand implements Runnable {
             damaged.ifPresent(pass -> root().note(findingsOf(node, pass)));
             hasDamage |= damaged.isPresent();
         }
+        for (Store store : waits || onlyShows ? storesOf(nodes) : List.<Store>of()) {
+            noteFindings(store);
+            hasDamage |= store.damagedObjects() > 0;
+        }
         if (hasDamage && waits) {
             throw new CliFailure(
                     ExitCode.REFUSED,
@@ -196,6 +228,20 @@ final class ClusterScrubCommand extends ServerCommand implements Runnable {
         if (nodes.stream().anyMatch(node -> node.problem().isPresent())) {
             throw new CliFailure(ExitCode.REFUSED, "not every node took part");
         }
+        if (waits && hasStoreProblem(nodes)) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "not every object was checked; see 'walrus cluster scrub --status' later");
+        }
+    }
+
+    private void noteFindings(Store store) {
+        if (store.damagedObjects() > 0) {
+            root().note(
+                            "The last bad object was %s. Check the store and its lifecycle rules."
+                                    .formatted(store.lastDamaged()));
+        }
+        store.problem().ifPresent(why -> root().note("Objects could not be checked: " + why + "."));
     }
 
     private static String findingsOf(Node node, Pass pass) {

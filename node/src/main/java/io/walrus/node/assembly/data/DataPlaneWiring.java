@@ -94,6 +94,7 @@ import io.walrus.node.segment.retention.SegmentRemoval;
 import io.walrus.node.segment.retention.TopicSizes;
 import io.walrus.node.segment.scrub.ScrubOptions;
 import io.walrus.node.segment.scrub.Scrubber;
+import io.walrus.node.segment.tiering.ObjectScrub;
 import io.walrus.node.segment.tiering.StoreRegistration;
 import io.walrus.node.segment.tiering.TieringNode;
 import io.walrus.node.segment.tiering.TieringWork;
@@ -286,7 +287,19 @@ public final class DataPlaneWiring {
                         scheduler,
                         memory.budget(NodeMemory.Use.READ_AHEAD),
                         load);
-        this.scrubber = new Scrubber(self, metadata, store, scheduler, load, scrubbing);
+        var tieringNode =
+                new TieringNode(
+                        self,
+                        metadata,
+                        store,
+                        liveNodes,
+                        appends::checkpointProducers,
+                        load,
+                        memory.budget(NodeMemory.Use.READ_AHEAD),
+                        scheduler);
+        var objectScrub = new ObjectScrub(tieringNode, scrubbing.bytesPerSecond());
+        this.scrubber =
+                new Scrubber(self, metadata, store, scheduler, load, objectScrub, scrubbing);
         var deletions =
                 new DeletionQueue(
                         store,
@@ -433,19 +446,7 @@ public final class DataPlaneWiring {
                                 replication,
                                 reconciler,
                                 topic -> waiters.isAwaited(Waiters.Event.RECOVERY, topic)));
-        var tiering =
-                new TieringWork(
-                        new TieringNode(
-                                self,
-                                metadata,
-                                store,
-                                liveNodes,
-                                appends::checkpointProducers,
-                                load,
-                                memory.budget(NodeMemory.Use.READ_AHEAD),
-                                scheduler),
-                        cleaning.old(),
-                        cleaner::pausedMillis);
+        var tiering = new TieringWork(tieringNode, cleaning.old(), cleaner::pausedMillis);
         this.maintenance =
                 new Maintenance(
                         metadata,

@@ -350,6 +350,11 @@ enum MetricName {
             Type.COUNTER,
             "",
             "Damaged segments that scrubs have found on this node"),
+    SCRUB_DAMAGED_OBJECTS(
+            "scrub.damaged.objects",
+            Type.COUNTER,
+            "",
+            "Missing or damaged objects that this node's scrubs have found"),
     CLOCK_SKEW(
             "clock.skew",
             Type.GAUGE,

@@ -261,6 +261,7 @@ public final class NodeMetrics implements StorageObserver {
         gauge(MetricName.SCRUB_OVERDUE, node -> node.scrubs().isOverdue() ? 1 : 0);
         count(MetricName.SCRUB_READ, node -> node.scrubs().bytes());
         count(MetricName.SCRUB_DAMAGED_SEGMENTS, node -> node.scrubs().damagedSegments());
+        count(MetricName.SCRUB_DAMAGED_OBJECTS, node -> node.scrubs().damagedObjects());
     }
 
     private void registerDoors() {

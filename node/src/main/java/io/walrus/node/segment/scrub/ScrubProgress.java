@@ -2,6 +2,7 @@ package io.walrus.node.segment.scrub;
 
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
+import io.walrus.node.segment.tiering.ObjectPass;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.report.ReportJson;
 import java.util.Optional;
@@ -13,14 +14,17 @@ import java.util.Optional;
  *
  * @param startedMillis when the running pass started
  * @param finishedMillis when the last pass finished
+ * @param objects the scrub of the object store when this was last saved
  */
 record ScrubProgress(
         Optional<ScrubPass> running,
         long startedMillis,
         Optional<ScrubPass> last,
-        long finishedMillis) {
+        long finishedMillis,
+        Optional<ObjectPass> objects) {
 
-    static final ScrubProgress NONE = new ScrubProgress(Optional.empty(), 0, Optional.empty(), 0);
+    static final ScrubProgress NONE =
+            new ScrubProgress(Optional.empty(), 0, Optional.empty(), 0, Optional.empty());
 
     /** Forgets a pass that is dated in the future, since it could postpone the next for years. */
     static ScrubProgress decode(String json, ClusterClock clock) {
@@ -37,17 +41,20 @@ record ScrubProgress(
                 saved.running,
                 Math.min(now, saved.startedMillis + shift),
                 isPast ? saved.last : Optional.empty(),
-                Math.min(now, saved.finishedMillis + shift));
+                Math.min(now, saved.finishedMillis + shift),
+                saved.objects);
     }
 
     String encode(ClusterClock clock) {
         long shift = clock.wallMillis() - clock.monotonicMillis();
-        var dated = new ScrubProgress(running, startedMillis + shift, last, finishedMillis + shift);
+        var dated =
+                new ScrubProgress(
+                        running, startedMillis + shift, last, finishedMillis + shift, objects);
         return ReportJson.write(dated).encode();
     }
 
     ScrubProgress started(ScrubPass pass, long nowMillis) {
-        return new ScrubProgress(Optional.of(pass), nowMillis, last, finishedMillis);
+        return new ScrubProgress(Optional.of(pass), nowMillis, last, finishedMillis, objects);
     }
 
     ScrubProgress advanced(ScrubPass pass) {
@@ -55,7 +62,11 @@ record ScrubProgress(
     }
 
     ScrubProgress finished(long nowMillis) {
-        return new ScrubProgress(Optional.empty(), startedMillis, running, nowMillis);
+        return new ScrubProgress(Optional.empty(), startedMillis, running, nowMillis, objects);
+    }
+
+    ScrubProgress withObjects(Optional<ObjectPass> pass) {
+        return new ScrubProgress(running, startedMillis, last, finishedMillis, pass);
     }
 
     /**

@@ -6,6 +6,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.replica.AppendLoad;
+import io.walrus.node.segment.tiering.ObjectScrub;
 import io.walrus.node.storage.ScrubStore.Piece;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
@@ -27,7 +28,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Periodically verifies every segment of which this node is a replica, at a limited rate. Damage is
- * then repaired as if a reader had found it.
+ * then repaired as if a reader had found it. Each pass also starts the {@link ObjectScrub}, and
+ * saves its progress.
  *
  * <p>Any thread may call; nothing blocks. The steps run on one storage worker at a time, and own
  * the fields that are not thread-safe.
@@ -35,9 +37,14 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class Scrubber {
 
     /** The values of the metrics. The counts begin when the node starts. */
-    public record Totals(long ageMillis, boolean isOverdue, long bytes, long damagedSegments) {
+    public record Totals(
+            long ageMillis,
+            boolean isOverdue,
+            long bytes,
+            long damagedSegments,
+            long damagedObjects) {
 
-        public static final Totals NONE = new Totals(0, false, 0, 0);
+        public static final Totals NONE = new Totals(0, false, 0, 0, 0);
     }
 
     private static final System.Logger LOG = System.getLogger(Scrubber.class.getName());
@@ -60,6 +67,7 @@ public final class Scrubber {
     private final SegmentStore store;
     private final Scheduler scheduler;
     private final AppendLoad load;
+    private final ObjectScrub objects;
     private final long intervalMillis;
     private final Throttle throttle;
     private final SerialTask steps = new SerialTask(this::nextStep);
@@ -77,7 +85,7 @@ public final class Scrubber {
     private volatile boolean mayHaveForgottenDamage;
 
     private volatile boolean isStopped;
-    private long savedMillis;
+    private volatile long savedMillis;
 
     public Scrubber(
             LeaseHolder self,
@@ -85,6 +93,7 @@ public final class Scrubber {
             SegmentStore store,
             Scheduler scheduler,
             AppendLoad load,
+            ObjectScrub objects,
             ScrubOptions options) {
         this.self = self;
         this.metadata = metadata;
@@ -99,11 +108,14 @@ public final class Scrubber {
                         .map(json -> ScrubProgress.decode(json, store.clock()))
                         .orElse(ScrubProgress.NONE);
         this.mayHaveForgottenDamage = progress.hasFoundDamage();
+        this.objects = objects;
+        objects.restore(progress.objects());
     }
 
     /** Periodically: starts a pass that is due, or resumes the one that a restart interrupted. */
     public void monitor() {
-        if (progress.running().isPresent() || isDue()) {
+        objects.resume();
+        if (hasPass() || hasUnsavedObjects()) {
             steps.request();
         }
     }
@@ -118,6 +130,7 @@ public final class Scrubber {
 
     public void stop() {
         isStopped = true;
+        objects.stop();
     }
 
     public ScrubReport.Node report() {
@@ -135,23 +148,43 @@ public final class Scrubber {
                 known.running()
                         .map(pass -> pass.report(now - known.startedMillis(), false))
                         .or(() -> requested),
-                known.last().map(pass -> pass.report(now - known.finishedMillis(), true)));
+                known.last().map(pass -> pass.report(now - known.finishedMillis(), true)),
+                objects.report());
     }
 
     public Totals totals() {
-        return new Totals(ageMillis(), isOverdue(), bytes.get(), damagedSegments.get());
+        return new Totals(
+                ageMillis(),
+                isOverdue(),
+                bytes.get() + objects.bytes(),
+                damagedSegments.get(),
+                objects.damagedObjects());
     }
 
-    /** Returns a note for the cluster's health if the scrub is overdue. */
+    /** Returns a note for the cluster's health if the scrub is overdue or incomplete. */
     public Optional<String> warning() {
         if (!isOverdue()) {
-            return Optional.empty();
+            return objects.report()
+                    .map(ScrubReport.Store::skippedObjects)
+                    .filter(count -> count > 0)
+                    .map(
+                            "The scrub could not check %,d of the objects in the object store. See 'walrus cluster scrub --status'."
+                                    ::formatted);
         }
         return Optional.of(
                 "Node %d has not finished a scrub for more than %s, so damage may go unnoticed. See 'walrus cluster scrub --status', and raise --scrub-rate if a pass takes too long."
                         .formatted(
                                 self.nodeId(),
                                 TimeSpan.text(Duration.ofMillis(2 * intervalMillis))));
+    }
+
+    private boolean hasPass() {
+        return isRequested || progress.running().isPresent() || isDue();
+    }
+
+    private boolean hasUnsavedObjects() {
+        return !objects.latest().equals(progress.objects())
+                && (objects.runningMillis() == 0 || nowMillis() - savedMillis >= SAVE_MILLIS);
     }
 
     private boolean isDue() {
@@ -163,11 +196,12 @@ public final class Scrubber {
     }
 
     private boolean isOverdue() {
-        return intervalMillis > 0 && ageMillis() / 2 > intervalMillis;
+        return intervalMillis > 0
+                && Math.max(ageMillis(), objects.runningMillis()) / 2 > intervalMillis;
     }
 
     private CompletionStage<?> nextStep() {
-        if (isStopped || !(isRequested || progress.running().isPresent() || isDue())) {
+        if (isStopped || !(hasPass() || hasUnsavedObjects())) {
             return CompletableFuture.completedStage(null);
         }
         CompletionStage<Long> step = store.onWorker(this::step);
@@ -185,10 +219,15 @@ public final class Scrubber {
 
     /** Returns the number of bytes to charge. */
     private long step() {
+        if (!hasPass()) {
+            save();
+            return 0;
+        }
         ClusterMetadata view = metadata.view();
         if (progress.running().isEmpty()) {
             progress = progress.started(ScrubPass.start(view, self), nowMillis());
             mayHaveForgottenDamage = false;
+            objects.start();
             save();
         } else if (nowMillis() - savedMillis >= SAVE_MILLIS) {
             save();
@@ -245,6 +284,7 @@ public final class Scrubber {
     /** A node that cannot write still scrubs. */
     private void save() {
         savedMillis = nowMillis();
+        progress = progress.withObjects(objects.latest());
         if (isStopped || store.writeFault().isPresent()) {
             return;
         }

@@ -155,11 +155,17 @@ public final class GarbageDeletion {
         return outcomes.attempt(
                 key,
                 "",
-                () ->
-                        !isStopped
-                                && node.tiering().garbage().containsKey(key)
-                                && node.tiering().owns(key),
+                () -> isWanted(key),
                 () -> pieces.thenCompose(listed -> deleteWithPieces(key, listed, deleted)));
+    }
+
+    /** Any other node would not retry for minutes, so its failure would be outdated. */
+    private boolean isWanted(String key) {
+        Tiering tiering = node.tiering();
+        return !isStopped
+                && node.isFirstLive()
+                && tiering.garbage().containsKey(key)
+                && tiering.owns(key);
     }
 
     /** The manifest goes last, so that a retry need not search for its pieces. */

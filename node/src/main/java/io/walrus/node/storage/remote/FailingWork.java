@@ -25,6 +25,8 @@ public final class FailingWork {
     private static final long PATIENCE_MILLIS = 60_000;
 
     /**
+     * Identifies a piece of work across its attempts.
+     *
      * @param action the same for all work of a job, such as "uploading"
      * @param subject what it acts on, such as "segment 3 of orders"
      * @param partition the stored name of the partition that the subject reveals, or empty

@@ -87,6 +87,7 @@ final class TieredNodes implements AutoCloseable {
 
     private final ManualScheduler timers = new ManualScheduler();
     private final List<SegmentStore> stores = new ArrayList<>();
+    private final List<TieringNode> parts = new ArrayList<>();
     private final List<TieringWork> work = new ArrayList<>();
     private ClusterMetadata reported = ClusterMetadata.EMPTY;
     private long appendedBytes;
@@ -150,19 +151,18 @@ final class TieredNodes implements AutoCloseable {
                                 lane -> task -> send(id, task),
                                 metadata::view,
                                 new Random(id)));
-        var started =
-                new TieringWork(
-                        new TieringNode(
-                                new LeaseHolder(id, "store-" + id, 1),
-                                metadata,
-                                store,
-                                () -> live,
-                                this::checkpoint,
-                                new AppendLoad(timers, () -> appendedBytes),
-                                id == 1 ? memory : new MemoryBudget(memory.limitBytes()),
-                                timers),
-                        old,
-                        partition -> pausedMillis);
+        var node =
+                new TieringNode(
+                        new LeaseHolder(id, "store-" + id, 1),
+                        metadata,
+                        store,
+                        () -> live,
+                        this::checkpoint,
+                        new AppendLoad(timers, () -> appendedBytes),
+                        id == 1 ? memory : new MemoryBudget(memory.limitBytes()),
+                        timers);
+        parts.add(node);
+        var started = new TieringWork(node, old, partition -> pausedMillis);
         started.tickers().forEach(ticker -> ticker.start(timers, 500));
         stores.add(store);
         work.add(started);
@@ -267,6 +267,10 @@ final class TieredNodes implements AutoCloseable {
 
     SegmentStore store(int id) {
         return stores.get(id - 1);
+    }
+
+    ObjectScrub newScrub(long bytesPerSecond) {
+        return new ObjectScrub(parts.get(0), bytesPerSecond);
     }
 
     Uploads uploads() {
