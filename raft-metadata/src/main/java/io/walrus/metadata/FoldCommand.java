@@ -73,7 +73,9 @@ public sealed interface FoldCommand extends MetadataCommand {
                     && topic.isStable(segment.number())
                     && (segment.isSealedEmpty()
                             ? segment.remote().isEmpty()
-                            : segment.isOffloaded() && segment.isUploaded());
+                            : segment.isOffloaded()
+                                    && segment.isUploaded()
+                                    && !segment.remote().orElseThrow().isAttached());
         }
 
         /**
@@ -117,7 +119,10 @@ public sealed interface FoldCommand extends MetadataCommand {
         }
     }
 
-    /** A segment that results from unfolding. It has all parts up to the next one's number. */
+    /**
+     * A segment that results from unfolding. It has all parts up to the next one's number. Its key
+     * omits the location of an attached manifest.
+     */
     record Output(int number, SegmentSize size, RemoteCopy copy) {
         public Output {
             Objects.requireNonNull(size, "size");

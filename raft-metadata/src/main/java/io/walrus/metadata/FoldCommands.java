@@ -126,9 +126,11 @@ final class FoldCommands {
             List<Output> outputs) {
         List<SegmentMetadata> originals = folded.withLoss(Loss.NONE).split().toList();
         var segments = new ArrayList<SegmentMetadata>();
+        String location = folded.remote().orElseThrow().location();
         int start = 0;
         for (int at = 0; at < outputs.size(); at++) {
             Output output = outputs.get(at);
+            RemoteCopy copy = location.isEmpty() ? output.copy() : output.copy().at(location);
             int end =
                     at + 1 < outputs.size()
                             ? outputs.get(at + 1).number() - folded.number()
@@ -147,7 +149,7 @@ final class FoldCommands {
             segments.add(
                     merged.withCompacted(
                                     mergeOnly(topic, output.copy(), Compacted.allPartsOf(parts)))
-                            .withRemote(output.copy()));
+                            .withRemote(copy));
             start = end;
         }
         return !segments.isEmpty()
@@ -176,16 +178,18 @@ final class FoldCommands {
         int at = topic.indexUpTo(inputs.get(0).number());
         segments.subList(at, at + inputs.size()).clear();
         segments.addAll(at, outputs);
-        Tiering tiering = state.tiering().orElseThrow();
-        for (SegmentMetadata input : inputs) {
-            if (input.remote().filter(RemoteCopy::isManifest).isPresent()) {
-                tiering = tiering.withGarbage(input.remote().orElseThrow().key(), Garbage.EXPIRED);
+        ClusterMetadata next = state;
+        for (RemoteCopy copy : inputs.stream().flatMap(input -> input.remote().stream()).toList()) {
+            if (copy.isManifest() && !copy.isAttached()) {
+                next =
+                        next.withTiering(
+                                next.tiering()
+                                        .orElseThrow()
+                                        .withGarbage(copy.key(), Garbage.EXPIRED));
             }
         }
         return Commands.changed(
-                state.withTiering(tiering)
-                        .withTopic(
-                                CompactionCommands.stopped(topic.withCompactedSegments(segments))));
+                next.withTopic(CompactionCommands.stopped(topic.withCompactedSegments(segments))));
     }
 
     private static boolean fits(RemoteCopy copy, long count) {

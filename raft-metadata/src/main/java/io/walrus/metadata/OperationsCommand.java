@@ -108,6 +108,9 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
 
         @Override
         public int featureLevel() {
+            if (RestoreCommands.hasAttached(partition)) {
+                return FeatureLevel.OWNERSHIP;
+            }
             if (partition.removedHoles() > 0
                     || partition.segments().stream().anyMatch(SegmentMetadata::isMergeOnly)) {
                 return FeatureLevel.SAFEGUARDS;

@@ -6,7 +6,8 @@ import java.util.Objects;
 /**
  * A sealed segment's copy in the cluster's object store.
  *
- * @param key the object's key below the store's location
+ * @param key the object's key below the store's location, or {@code LOCATION#KEY} if it is
+ *     {@linkplain #isAttached attached}
  * @param isManifest whether the object only lists the objects of segments that were folded into one
  * @param bytes the size of the object, or of all that a manifest lists
  * @param tailBytes the length of the summary and the index at the end of the object, or of the
@@ -28,6 +29,9 @@ public record RemoteCopy(
         List<Long> aborted,
         boolean isMissing,
         boolean isManifestLost) {
+    /** Separates the location of an attached object from its key. No such location contains it. */
+    public static final String LOCATION_END = "#";
+
     public RemoteCopy {
         Objects.requireNonNull(key, "key");
         aborted = List.copyOf(aborted);
@@ -68,6 +72,43 @@ public record RemoteCopy(
      */
     public boolean awaitsUnfolding() {
         return isManifest && isMissing && !isManifestLost;
+    }
+
+    /**
+     * Returns whether the object is another cluster's. This one only reads it, and never folds or
+     * deletes it. That requires {@link FeatureLevel#OWNERSHIP}.
+     */
+    public boolean isAttached() {
+        return key.contains(LOCATION_END);
+    }
+
+    /** Returns the store of an attached object, or an empty string for the cluster's own. */
+    public String location() {
+        return locationOf(key);
+    }
+
+    /** Likewise, for a key or a prefix. */
+    public static String locationOf(String key) {
+        return key.substring(0, Math.max(0, key.indexOf(LOCATION_END)));
+    }
+
+    /** Returns a key as its store knows it, and as clients may see it. */
+    public static String withoutLocation(String key) {
+        return key.substring(key.indexOf(LOCATION_END) + 1);
+    }
+
+    /** Returns this copy in the store at a {@link #location}, where it is presumed to be intact. */
+    public RemoteCopy at(String location) {
+        String prefix = location.isEmpty() ? "" : location + LOCATION_END;
+        return new RemoteCopy(
+                prefix + withoutLocation(key),
+                isManifest,
+                bytes,
+                tailBytes,
+                records,
+                timestampMillisMax,
+                aborted,
+                false);
     }
 
     RemoteCopy withMissing(boolean missing) {

@@ -90,7 +90,7 @@ final class RestoreCommands {
                     "%s with id %d".formatted(part.name(), part.id()));
         }
         // Two segments must never name the same object, because either would expire it.
-        if (TieringCommands.hasCopies(List.of(part))) {
+        if (Tiering.copiesOf(List.of(part)).findAny().isPresent()) {
             return Commands.refused(
                     state,
                     RefusalCode.WRONG_STATE,
@@ -99,6 +99,12 @@ final class RestoreCommands {
         }
         var segments = new ArrayList<SegmentMetadata>();
         TopicMetadata before = staged.get(part.name());
+        if (before != null
+                && hasAttached(before)
+                && before.lastSegment().number() > part.lastSegment().number()) {
+            // A delayed repetition of an earlier step must not cut the history short.
+            return Commands.unchanged(state);
+        }
         if (before != null) {
             before.segments().stream()
                     .filter(segment -> segment.number() < part.firstSegment().number())
@@ -121,6 +127,12 @@ final class RestoreCommands {
         return Objects.equals(before, next.partitions().get(part.name()))
                 ? Commands.unchanged(state)
                 : Commands.changed(state.withRestore(Optional.of(next), state.version()));
+    }
+
+    static boolean hasAttached(TopicMetadata partition) {
+        return partition.segments().stream()
+                .flatMap(segment -> segment.remote().stream())
+                .anyMatch(RemoteCopy::isAttached);
     }
 
     private static boolean isChain(List<SegmentMetadata> segments) {

@@ -20,7 +20,12 @@ final class TieringCommands {
         }
         Tiering tiering = state.tiering().orElse(null);
         if (tiering == null) {
-            return wrongState(state, "an object store", "none");
+            // Attached objects need no store of the cluster's own.
+            return command instanceof TieringCommand.OfCopy ofCopy
+                            && !(command instanceof TieringCommand.PublishUpload)
+                            && !RemoteCopy.locationOf(ofCopy.key()).isEmpty()
+                    ? onCopy(state, ofCopy)
+                    : wrongState(state, "an object store", "none");
         }
         if (command instanceof TieringCommand.RenewClaim renew) {
             return renew(state, tiering, renew);
@@ -32,7 +37,7 @@ final class TieringCommands {
             return begin(state, tiering, begin);
         }
         if (command instanceof TieringCommand.OfCopy ofCopy) {
-            return onCopy(state, tiering, ofCopy);
+            return onCopy(state, ofCopy);
         }
         if (command instanceof TieringCommand.AbandonUploads abandon) {
             tiering = tiering.abandoned(abandon.keys());
@@ -135,14 +140,15 @@ final class TieringCommands {
                 .filter(segment -> segment.endOffset().isPresent() && !segment.isGivenUp());
     }
 
-    private static Transition onCopy(
-            ClusterMetadata state, Tiering tiering, TieringCommand.OfCopy command) {
+    private static Transition onCopy(ClusterMetadata state, TieringCommand.OfCopy command) {
         SegmentMetadata segment =
                 state.segment(command.segment())
                         .filter(one -> hasKey(one, command.key()))
                         .orElse(null);
         if (command instanceof TieringCommand.PublishUpload publish) {
-            return segment == null ? publish(state, tiering, publish) : Commands.unchanged(state);
+            return segment == null
+                    ? publish(state, state.tiering().orElseThrow(), publish)
+                    : Commands.unchanged(state);
         }
         if (segment == null) {
             return wrongState(state, "a segment with the copy " + command.key(), "none");
@@ -238,7 +244,9 @@ final class TieringCommands {
     }
 
     static boolean hasCopies(Collection<TopicMetadata> topics) {
-        return Tiering.copiesOf(topics).findAny().isPresent();
+        return topics.stream()
+                .flatMap(topic -> topic.segments().stream())
+                .anyMatch(segment -> segment.remote().isPresent());
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FoldCommand;
 import io.walrus.metadata.MetadataCommand;
@@ -67,7 +68,7 @@ final class TieringChecks {
 
     /** The keys of segments have the form {@code OWNER/TOPICID/GROUP/NAME}. */
     static boolean isMarker(String key) {
-        return key.indexOf('/') == key.lastIndexOf('/');
+        return key.indexOf('/') == key.lastIndexOf('/') || CatalogKey.parse(key).isPresent();
     }
 
     private void afterCommand(MetadataCommand command) {
@@ -105,6 +106,10 @@ final class TieringChecks {
      * Any node may drop the replicas once a copy is published, so it must be whole from then on.
      */
     private void check(SegmentMetadata segment, RemoteCopy copy) {
+        if (copy.isAttached()) {
+            // Its own cluster may delete it at any time.
+            return;
+        }
         List<String> keys = keysOf(copy).toList();
         if (keys.stream().anyMatch(key -> store.stored(key).isEmpty())) {
             time.fail(
@@ -127,8 +132,34 @@ final class TieringChecks {
     }
 
     void beforeDelete(String key) {
+        if (CatalogKey.parse(key).isPresent()) {
+            beforeDeleteOf(CatalogKey.parse(key).orElseThrow());
+            return;
+        }
         if (!owns(key) || !deletable.contains(key) || referenced().contains(key)) {
             time.fail("OnlyGarbageIsDeleted: %s is not garbage of this cluster".formatted(key));
+        }
+    }
+
+    private void beforeDeleteOf(CatalogKey key) {
+        boolean isNeeded =
+                cluster.consensus.state().topics().values().stream()
+                        .filter(topic -> topic.id() == key.topicId())
+                        .flatMap(topic -> topic.segments().stream())
+                        .anyMatch(SegmentMetadata::isOffloaded);
+        boolean isReplaced =
+                store.keys().stream()
+                        .filter(other -> store.stored(other).isPresent())
+                        .flatMap(other -> CatalogKey.parse(other).stream())
+                        .anyMatch(
+                                other ->
+                                        other.owner().equals(key.owner())
+                                                && other.topicId() == key.topicId()
+                                                && key.isOlderThan(other));
+        if (isNeeded && !isReplaced && store.stored(key.toString()).isPresent()) {
+            time.fail(
+                    "OnlyGarbageIsDeleted: %s is the latest catalog of offloaded history"
+                            .formatted(key));
         }
     }
 

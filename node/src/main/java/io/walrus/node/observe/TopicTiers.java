@@ -16,7 +16,7 @@ public final class TopicTiers {
     public static Optional<Tiers> of(ClusterMetadata view, TopicMetadata partition) {
         String uploads = uploadsOf(view, partition);
         if (uploads.equals("off")
-                && (view.tiering().isEmpty()
+                && ((view.tiering().isEmpty() && !partition.firstSegment().isFromBackup())
                         || partition.segments().stream().allMatch(one -> one.remote().isEmpty()))) {
             return Optional.empty();
         }

@@ -1,5 +1,6 @@
 package io.walrus.node.observe.health;
 
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.SegmentMetadata;
@@ -89,7 +90,7 @@ public final class TopicFaults {
         }
         return segment.isOffloaded()
                 ? ", whose object %s is missing or damaged; put it back into the object store if you have a copy"
-                        .formatted(segment.remote().orElseThrow().key())
+                        .formatted(RemoteCopy.withoutLocation(segment.remote().orElseThrow().key()))
                 : ", on nodes " + segment.replicas();
     }
 

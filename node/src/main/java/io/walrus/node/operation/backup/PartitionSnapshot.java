@@ -38,7 +38,7 @@ import java.util.TreeMap;
 final class PartitionSnapshot {
 
     /** Holds the segments that are empty or that the backup lacks. No member has this store. */
-    private static final Replica NOWHERE = new Replica(0, "none");
+    static final Replica NOWHERE = new Replica(0, "none");
 
     private static final String REMOVED_HOLES = "removed_holes";
     private static final String MERGE_ONLY = "merge_only";

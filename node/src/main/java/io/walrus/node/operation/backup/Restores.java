@@ -1,5 +1,10 @@
 package io.walrus.node.operation.backup;
 
+import io.walrus.node.storage.remote.PartitionCatalog;
+import io.walrus.node.storage.remote.ObjectKey;
+import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.task.Failures;
+import io.walrus.node.storage.remote.AttachedStores;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -110,6 +115,12 @@ public final class Restores {
         boolean hasTransactions;
         try {
             step = new JsonObject(request);
+            if ("reach".equals(step.getString("step"))) {
+                return reach(
+                        step.getJsonArray("keys").stream()
+                                .map(key -> AttachedStores.check((String) key))
+                                .toList());
+            }
             command = commandOf(step, true);
             partitions = step.getInteger("partitions", 0);
             isCompacted = step.getBoolean("compacted", false);
@@ -131,12 +142,42 @@ public final class Restores {
                 : perform(request, step, command, partitions);
     }
 
+    /** Checks that the cluster may attach these objects, and that this node sees their stores. */
+    private CompletionStage<Void> reach(List<ObjectKey> keys) {
+        return upToDate()
+                .thenAccept(
+                        view ->
+                                checkLevel(
+                                        "topics from an object store",
+                                        FeatureLevel.OWNERSHIP,
+                                        view))
+                .thenCompose(
+                        checked ->
+                                store.remote()
+                                        .call(
+                                                RemoteStore.Lane.READS,
+                                                AttachedStores.markersOf(keys))
+                                        .exceptionallyCompose(this::unreadable))
+                .thenAccept(reached -> {});
+    }
+
+    private <T> CompletionStage<T> unreadable(Throwable failure) {
+        return Refusals.failed(
+                ErrorCode.BAD_REQUEST,
+                "every node must be able to read the location, but node %d cannot: %s"
+                        .formatted(self.nodeId(), RemoteStore.describe(Failures.causeOf(failure))));
+    }
+
     private static void checkLevel(String content, ClusterMetadata view) {
-        if (view.featureLevel() < FeatureLevel.RECOVERY) {
+        checkLevel(content, FeatureLevel.RECOVERY, view);
+    }
+
+    private static void checkLevel(String content, int level, ClusterMetadata view) {
+        if (view.featureLevel() < level) {
             throw new RefusedException(
                     ErrorCode.UNSUPPORTED,
                     "restoring %s requires feature level %d, but the cluster is at level %d; run 'walrus cluster upgrade' first"
-                            .formatted(content, FeatureLevel.RECOVERY, view.featureLevel()));
+                            .formatted(content, level, view.featureLevel()));
         }
     }
 
@@ -203,6 +244,19 @@ public final class Restores {
                         backupId,
                         PartitionSnapshot.read(
                                 snapshot, next, givesUp, store.clock().latestMillis()));
+            }
+            case "attach" -> {
+                PartitionCatalog catalog =
+                        PartitionCatalog.decode(step.getBinary("catalog"))
+                                .orElseThrow(
+                                        () -> new IllegalArgumentException("a damaged catalog"));
+                Placement next =
+                        placement(
+                                catalog.topic().replicas(),
+                                catalog.topic().name(),
+                                catalog.partition());
+                yield new OperationsCommand.StagePartition(
+                        backupId, AttachedPartition.of(catalog, step.getLong("id"), next));
             }
             case "finish" ->
                     new OperationsCommand.FinishRestore(

@@ -57,7 +57,7 @@ public final class ReadErrors {
                             .formatted(
                                     segment.number(),
                                     segment.topic(),
-                                    copy.key(),
+                                    RemoteCopy.withoutLocation(copy.key()),
                                     acceptLoss(segment.topic())));
         }
         String where =

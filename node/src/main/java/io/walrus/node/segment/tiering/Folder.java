@@ -259,7 +259,7 @@ final class Folder {
     }
 
     private CompletionStage<Manifest> manifestOf(TopicMetadata topic, SegmentMetadata segment) {
-        return node.manifestOf(segment)
+        return ManifestSearch.readOrRebuild(node, segment)
                 .thenCompose(
                         found ->
                                 found.map(CompletableFuture::completedStage)

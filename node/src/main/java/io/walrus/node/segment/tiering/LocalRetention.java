@@ -43,15 +43,17 @@ final class LocalRetention {
 
     private final TieringNode node;
     private final Transfers transfers;
+    private final CatalogWriter catalogs;
     private final PartitionTurns turns;
     private final RetryPause pause;
     private final FutureDates futureDates;
     private final SerialTask rounds = new SerialTask(this::offloadNext);
     private final JobOutcomes outcomes;
 
-    LocalRetention(TieringNode node, Transfers transfers) {
+    LocalRetention(TieringNode node, Transfers transfers, CatalogWriter catalogs) {
         this.node = node;
         this.transfers = transfers;
+        this.catalogs = catalogs;
         this.turns = new PartitionTurns(node, rounds::request);
         this.pause = new RetryPause(node);
         this.outcomes = new JobOutcomes(node, "offloading a segment of", "a topic");
@@ -153,6 +155,9 @@ final class LocalRetention {
             return node.checkpoint()
                     .apply(view.topic(partition).orElseThrow())
                     .thenApply(isSaved -> isInCheckpoint(partition, row) ? 0 : RETRY_MILLIS);
+        }
+        if (catalogs.lacks(view, partition, row)) {
+            return catalogs.hurry(partition);
         }
         return isIntact(row).thenCompose(isIntact -> decide(partition, row, isIntact));
     }

@@ -119,7 +119,7 @@ final class MissingObjects {
         RemoteCopy copy = row.remote().orElseThrow();
         CompletionStage<Boolean> checked =
                 copy.isManifest()
-                        ? node.manifestOf(row).thenApply(Optional::isPresent)
+                        ? ManifestSearch.readOrRebuild(node, row).thenApply(Optional::isPresent)
                         : transfers.isIntact(copy, row.count().orElseThrow(), true);
         return checked.thenCompose(isIntact -> record(id, copy, isIntact));
     }

@@ -100,10 +100,7 @@ public record TieringNode(
         Supplier<CompletionStage<Optional<Manifest>>> attempt =
                 () ->
                         read(copy.key(), 0, copy.tailBytes())
-                                .thenApply(
-                                        bytes ->
-                                                Manifest.decode(bytes)
-                                                        .filter(one -> one.describes(row)));
+                                .thenApply(bytes -> Manifest.decode(bytes, row));
         return attempt.get()
                 .thenCompose(
                         found ->

@@ -2,13 +2,11 @@ package io.walrus.node.segment.tiering;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Tiering;
-import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Ticker;
 import java.util.List;
-import java.util.Map;
 import java.util.function.ToLongFunction;
 
 /** A node's background work for the object store. Any thread may call; nothing blocks. */
@@ -21,7 +19,11 @@ public final class TieringWork {
     private final MissingObjects missing;
     private final GarbageDeletion garbage;
     private final Folder folder;
-    private volatile boolean hasStore;
+    private final CatalogWriter catalogs;
+    private final CatalogRemoval catalogRemoval;
+
+    /** The cluster's name in the store at the latest change, or empty before it had a store. */
+    private volatile String owner = "";
 
     /**
      * @param pausedMillis for how much longer a backup needs the segments of a partition unchanged
@@ -31,7 +33,9 @@ public final class TieringWork {
         this.transfers = new Transfers(node);
         this.uploads = new Uploads(node);
         this.uploader = new Uploader(node, uploads, transfers);
-        this.retention = new LocalRetention(node, transfers);
+        this.catalogs = new CatalogWriter(node);
+        this.catalogRemoval = new CatalogRemoval(node);
+        this.retention = new LocalRetention(node, transfers, catalogs);
         this.missing = new MissingObjects(node, transfers);
         this.garbage = new GarbageDeletion(node);
         this.folder = new Folder(node, uploads, old, pausedMillis);
@@ -48,6 +52,8 @@ public final class TieringWork {
                 retention.ticker(),
                 missing.ticker(),
                 garbage.ticker(),
+                catalogs.ticker(),
+                catalogRemoval.ticker(),
                 folder.ticker());
     }
 
@@ -56,25 +62,36 @@ public final class TieringWork {
         ClusterMetadata view = change.view();
         Tiering tiering = view.tiering().orElse(null);
         if (tiering == null) {
+            for (String name : change.topics().orElse(view.topics().keySet())) {
+                // Only a restored partition can have attached objects.
+                if (view.topic(name).filter(one -> one.firstSegment().isFromBackup()).isPresent()) {
+                    folder.onChange(view, name);
+                    missing.onChange(view, name);
+                }
+            }
             return;
         }
         uploads.onChange(tiering);
         garbage.onChange(tiering);
-        Map<String, TopicMetadata> all = view.topics();
-        // Topics may have opted in before the cluster had a store.
-        for (String name : change.topics().filter(some -> hasStore).orElseGet(all::keySet)) {
+        // Topics may have opted in before the cluster had a store, or its current name.
+        ViewChange relevant = tiering.owner().equals(owner) ? change : ViewChange.whole(view);
+        catalogRemoval.onChange(relevant);
+        for (String name : relevant.topics().orElse(view.topics().keySet())) {
+            catalogs.onChange(view, name);
             uploader.onChange(view, name);
             retention.onChange(view, name);
             folder.onChange(view, name);
             missing.onChange(view, name);
         }
-        hasStore = true;
+        owner = tiering.owner();
     }
 
     /** Ends the running work after its next step. */
     public void stop() {
         transfers.stop();
         garbage.stop();
+        catalogs.stop();
+        catalogRemoval.stop();
         folder.stop();
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.node.storage.read;
 
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.remote.FailingWork;
@@ -248,7 +249,7 @@ final class Downloads {
             // Only a newer view shows whether the object has expired or is lost.
             return new SegmentStateException(
                     "the object %s of %s is missing or damaged; try again"
-                            .formatted(slot.range.id().key(), segment));
+                            .formatted(RemoteCopy.withoutLocation(slot.range.id().key()), segment));
         }
         if (slot.outage != null) {
             return ColdReadException.unavailable(segment, slot.outage);

@@ -30,8 +30,7 @@ record ObjectRange<T>(Id id, Class<T> type, BiFunction<RangeBytes, TimeSlice, T>
                 new Id(copy.key(), 0, copy.tailBytes()),
                 Manifest.class,
                 (bytes, slice) ->
-                        Manifest.decode(bytes.copy(0, bytes.length()))
-                                .filter(one -> one.describes(row))
+                        Manifest.decode(bytes.copy(0, bytes.length()), row)
                                 .orElseThrow(ObjectRange::damagedManifest));
     }
 

@@ -1,5 +1,6 @@
 package io.walrus.node.storage.remote;
 
+import io.walrus.internal.store.ObjectStore;
 import io.walrus.metadata.FoldCommand;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
@@ -27,7 +28,12 @@ public record Manifest(List<Piece> pieces) {
      * @param number the number that its segment had before it was folded
      * @param start the offset in the folded segment of the object's offset 0
      */
-    public record Piece(int number, long start, SegmentSize size, RemoteCopy copy) {}
+    public record Piece(int number, long start, SegmentSize size, RemoteCopy copy) {
+        /** Returns this piece with a key in the same store as a manifest. */
+        public Piece beside(RemoteCopy manifest) {
+            return new Piece(number, start, size, copy.at(manifest.location()));
+        }
+    }
 
     public Manifest {
         pieces = List.copyOf(pieces);
@@ -98,12 +104,26 @@ public record Manifest(List<Piece> pieces) {
                         .map(
                                 piece ->
                                         new FoldCommand.Output(
-                                                piece.number(), piece.size(), piece.copy()))
+                                                piece.number(), piece.size(), piece.copy().at("")))
                         .toList());
+    }
+
+    /** Returns empty if the object is missing or damaged. */
+    public static Optional<Manifest> read(ObjectStore store, String key) throws IOException {
+        return FORMAT.read(store, key);
     }
 
     public byte[] encode() throws IOException {
         return FORMAT.encode(this);
+    }
+
+    /** Returns empty unless the bytes are the intact manifest of this segment. */
+    public static Optional<Manifest> decode(byte[] bytes, SegmentMetadata segment) {
+        RemoteCopy copy = segment.remote().orElseThrow();
+        return decode(bytes)
+                .filter(found -> found.describes(segment))
+                .map(found -> found.pieces.stream().map(piece -> piece.beside(copy)).toList())
+                .map(Manifest::new);
     }
 
     /** Returns empty if the bytes are damaged. */

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
  * OWNER/TOPICID/GROUP/FIRST-LAST-RANDOM}. A group has a thousand segment numbers, which limits the
  * size of a listing.
  *
+ * @param owner includes the location if the key is an attached one
  * @param first the number of the object's segment, or of the first one that a manifest lists
  * @param last the same number, or that of the last one that a manifest lists
  * @param random a {@linkplain RemoteStore#randomName random name}
@@ -18,7 +19,7 @@ import java.util.stream.Stream;
 public record ObjectKey(String owner, long topicId, int first, int last, String random) {
     private static final int GROUP_SEGMENTS = 1_000;
     private static final Pattern FORM =
-            Pattern.compile("([^/]+)/(\\d+)/\\d+/(\\d+)-(\\d+)-([0-9a-f]{16})");
+            Pattern.compile("((?:[^#]+#)?[^/#]+)/(\\d+)/\\d+/(\\d+)-(\\d+)-([0-9a-f]{16})");
 
     /** Returns empty for a key that no node would have chosen. */
     public static Optional<ObjectKey> parse(String text) {

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import io.walrus.metadata.FoldCommand;
 import java.util.SortedMap;
 import java.util.Optional;
-import io.walrus.protocol.TopicName;
+import io.walrus.metadata.TopicName;
 import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.TopicSettings;
 import java.util.Objects;
@@ -33,6 +33,7 @@ public record PartitionCatalog(
         List<String> formerOwners,
         Topic topic,
         int partition,
+        boolean hasTransactions,
         TrimPoint start,
         List<Row> rows) {
     static final Gzipped<PartitionCatalog> FORMAT =
@@ -52,7 +53,11 @@ public record PartitionCatalog(
             int replicas,
             RetentionRule retention) {
         public Topic {
-            TopicName.check(name);
+            if (!TopicName.isValid(name) || partitions > TopicName.PARTITIONS_MAX) {
+                throw new IllegalArgumentException(
+                        "expected a valid topic name and at most %d partitions"
+                                .formatted(TopicName.PARTITIONS_MAX));
+            }
             settings = TopicSettings.checked(settings);
             Objects.requireNonNull(reads, "reads");
             Objects.requireNonNull(retention, "retention");
@@ -125,6 +130,7 @@ public record PartitionCatalog(
                 view.tiering().orElseThrow().formerOwners(),
                 topic,
                 partition.partition(),
+                partition.transactions().isPresent(),
                 start,
                 rows);
     }
@@ -161,6 +167,12 @@ public record PartitionCatalog(
 
     public Stream<RemoteCopy> copies() {
         return rows.stream().flatMap(row -> row.copy().stream());
+    }
+
+    /** Returns this catalog with other rows. */
+    public PartitionCatalog withRows(List<Row> others) {
+        return new PartitionCatalog(
+                clusterId, formerOwners, topic, partition, hasTransactions, start, others);
     }
 
     public byte[] encode() throws IOException {

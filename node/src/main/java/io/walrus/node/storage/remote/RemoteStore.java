@@ -62,6 +62,8 @@ public final class RemoteStore {
     private final StoreWatch watch = new StoreWatch();
     private final FailingWork failingWork = new FailingWork();
     private final Map<String, ObjectStore> opened = new ConcurrentHashMap<>();
+    private final AttachedStores attached =
+            new AttachedStores(location -> setup.orElseThrow().opener().open(location));
 
     /** Uses the setup for all later calls. It waits for a store that is being opened. */
     public synchronized void connect(Setup supplied) {
@@ -133,9 +135,12 @@ public final class RemoteStore {
         return watch.errors();
     }
 
-    /** Runs work on the store that the metadata names, as a {@link MarkedStore}. */
+    /**
+     * Runs work on the store that the metadata names, as a {@link MarkedStore}, and on the {@link
+     * AttachedStores}.
+     */
     public <T> CompletionStage<T> call(Lane lane, Call<T> call) {
-        return submit(lane, () -> call.on(marked(tiering())));
+        return submit(lane, () -> call.on(attached.beside(() -> marked(tiering()))));
     }
 
     /** Checks that a store answers, before the metadata names it. */
@@ -264,5 +269,6 @@ public final class RemoteStore {
             }
         }
         opened.clear();
+        attached.close();
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.node.segment.tiering;
 
+import io.walrus.node.storage.remote.ObjectKey;
 import static io.walrus.node.segment.tiering.TieredNodes.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -118,6 +119,8 @@ final class FolderTest {
         byte[] manifest = nodes.objects.read(key);
         nodes.set(TOPIC, TopicSettings.REMOTE_STORAGE, "false");
         nodes.objects.delete(key);
+        // With all its pieces, the manifest would be rebuilt.
+        nodes.objects.delete(Manifest.decode(manifest).orElseThrow().keys().get(1));
         nodes.fault =
                 (node, request) -> {
                     throw new IOException("the store is down");
@@ -136,17 +139,70 @@ final class FolderTest {
     }
 
     @Test
+    void lostManifestIsRebuiltFromItsPiecesWithoutAWrite() throws IOException {
+        Manifest lost = loseManifest();
+        nodes.requests.clear();
+
+        assertUnfoldsTo(lost);
+        assertThat(nodes.requests).containsOnly("read");
+    }
+
+    @Test
+    void replacedManifestIsRebuiltFromItsSuccessor() throws IOException {
+        var pieces = new ArrayList<>(loseManifest().pieces());
+        Manifest.Piece first = pieces.get(0);
+        RemoteCopy copy = first.copy();
+        // Only a manifest knows which transactions were aborted after the segment's end.
+        pieces.set(
+                0,
+                new Manifest.Piece(
+                        first.number(),
+                        0,
+                        first.size(),
+                        new RemoteCopy(
+                                copy.key(),
+                                false,
+                                copy.bytes(),
+                                copy.tailBytes(),
+                                copy.records(),
+                                copy.timestampMillisMax(),
+                                List.of(7L),
+                                false)));
+        var successor = new Manifest(pieces);
+        nodes.objects.create(otherKey(1, SEGMENTS), successor.encode());
+
+        assertUnfoldsTo(successor);
+    }
+
+    @Test
+    void manifestIsNotRebuiltFromAnAmbiguousPiece() throws IOException {
+        Manifest.Piece first = loseManifest().pieces().get(0);
+        nodes.objects.create(
+                otherKey(first.number(), first.number()), nodes.objects.read(first.copy().key()));
+
+        mark(first.number());
+        nodes.runFor(5_000);
+
+        assertThat(nodes.copy(first.number()).isManifestLost()).isTrue();
+    }
+
+    @Test
     void wrongManifestIsNotCopiedIntoTheNextOne() throws IOException {
         int number = fold().number();
+        String wrong = nodes.copy(number).key();
         nodes.objects.replace(
-                nodes.copy(number).key(),
+                wrong,
                 nodes.objects.read(folded().get(folded().size() - 1).remote().orElseThrow().key()));
 
         seal(SEGMENTS);
 
-        assertThat(folded()).map(SegmentMetadata::number).contains(number);
-        assertThat(nodes.copy(number).isManifestLost()).isTrue();
-        assertThat(folded()).anyMatch(segment -> segment.number() > SEGMENTS);
+        assertThat(nodes.tiering().garbage()).containsKey(wrong);
+        for (SegmentMetadata segment : folded()) {
+            String key = segment.remote().orElseThrow().key();
+            assertThat(Manifest.decode(nodes.objects.read(key)).orElseThrow().keys())
+                    .hasSameSizeAs(segment.parts())
+                    .allMatch(ObjectKey.parse(key).orElseThrow()::covers);
+        }
     }
 
     @Test
@@ -175,6 +231,27 @@ final class FolderTest {
                         Manifest.decode(live).orElseThrow().pieces().stream()
                                 .map(piece -> piece.copy().key())
                                 .toList());
+    }
+
+    private Manifest loseManifest() throws IOException {
+        String key = fold().remote().orElseThrow().key();
+        Manifest manifest = Manifest.decode(nodes.objects.read(key)).orElseThrow();
+        nodes.pausedMillis = 1;
+        nodes.runFor(1_000);
+        nodes.objects.delete(key);
+        return manifest;
+    }
+
+    private String otherKey(int first, int last) {
+        return new ObjectKey("own", nodes.topic(TOPIC).id(), first, last, "0".repeat(16))
+                .toString();
+    }
+
+    private void assertUnfoldsTo(Manifest expected) {
+        mark(expected.pieces().get(0).number());
+        nodes.runFor(5_000);
+        expected.pieces()
+                .forEach(piece -> assertThat(nodes.copy(piece.number())).isEqualTo(piece.copy()));
     }
 
     private void seal(int segments) {

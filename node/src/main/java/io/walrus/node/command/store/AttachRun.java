@@ -1,0 +1,196 @@
+package io.walrus.node.command.store;
+
+import io.walrus.node.storage.remote.AttachedStores;
+import java.io.IOException;
+import io.walrus.protocol.BackupCommand;
+import io.vertx.core.json.JsonArray;
+import io.walrus.cli.connection.ServerConnection;
+import java.util.UUID;
+import io.vertx.core.json.JsonObject;
+import java.util.TreeMap;
+import java.util.Optional;
+import io.walrus.protocol.Reply;
+import java.util.function.Function;
+import io.walrus.cli.output.CliFailure;
+import io.walrus.protocol.ErrorCode;
+import java.nio.charset.StandardCharsets;
+import java.io.UncheckedIOException;
+import io.walrus.cli.output.ExitCode;
+import java.util.List;
+import io.walrus.node.storage.remote.PartitionCatalog;
+import io.walrus.node.storage.remote.PartitionCatalog.Row;
+import io.walrus.protocol.Command;
+
+/**
+ * One run of {@code walrus store attach}. It is a restore of single topics that loads no entries,
+ * so all topics appear together or not at all. The catalogs may change between two runs, so a run
+ * starts an interrupted one over instead of resuming it.
+ */
+public final class AttachRun {
+    /** Keeps a step well below the limits of a frame and of a metadata command. */
+    private static final int STEP_WEIGHT_MAX = 5_000;
+
+    /** A row takes about as much room as this many parts or aborted transactions. */
+    private static final int ROW_WEIGHT = 25;
+
+    private final Function<Command, Reply> cluster;
+    private final List<String> names;
+    private final List<PartitionCatalog> partitions;
+    private final String id;
+
+    /**
+     * @param cluster sends a request, and retries it through a failover
+     */
+    public AttachRun(AttachPlan plan, Function<Command, Reply> cluster) {
+        this.cluster = cluster;
+        this.names = List.copyOf(plan.topics().keySet());
+        this.partitions = plan.partitions();
+        this.id =
+                "attach/"
+                        + UUID.nameUUIDFromBytes(
+                                (plan.cluster() + names).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Blocks until the topics exist, or fails the command. */
+    public void run() {
+        checkAccess();
+        if (pending().isPresent()) {
+            call(step("abort", new JsonObject()));
+        }
+        begin();
+        long firstId =
+                pending()
+                        .orElseThrow(() -> refused("another command has aborted this one"))
+                        .getLong("first_id");
+        try {
+            for (int at = 0; at < partitions.size(); at++) {
+                stage(partitions.get(at), firstId + at);
+            }
+            finish(firstId);
+        } catch (CliFailure failure) {
+            throw new CliFailure(
+                    failure.exitCode(),
+                    failure.getMessage()
+                            + (tryAbort()
+                                    ? ""
+                                    : ". Run the same command again, or free the names with 'walrus restore --abort'"));
+        }
+    }
+
+    /** Has the node check its feature level, and its access to each owner's objects. */
+    private void checkAccess() {
+        var samples = new TreeMap<String, String>();
+        try {
+            partitions.stream()
+                    .flatMap(PartitionCatalog::copies)
+                    .forEach(
+                            copy ->
+                                    samples.put(
+                                            AttachedStores.check(copy.key()).owner(), copy.key()));
+        } catch (IllegalArgumentException invalid) {
+            throw refused(String.valueOf(invalid.getMessage()));
+        }
+        call(step("reach", JsonObject.of("keys", new JsonArray(List.copyOf(samples.values())))));
+    }
+
+    private void begin() {
+        Reply reply =
+                cluster.apply(
+                        step(
+                                "begin-topics",
+                                JsonObject.of(
+                                        "topics",
+                                        new JsonArray(names),
+                                        "partitions",
+                                        partitions.size())));
+        if (reply instanceof Reply.Err err) {
+            String advice =
+                    err.code() == ErrorCode.BAD_REQUEST
+                            ? ". Use --as if a name is taken, or 'walrus restore --abort' to abandon another restore"
+                            : "";
+            throw refused(ServerConnection.refused(err).getMessage() + advice);
+        }
+    }
+
+    /** Each step repeats the last row of the one before, and so replaces its open segment. */
+    private void stage(PartitionCatalog partition, long partitionId) {
+        List<Row> rows = partition.rows();
+        int end = 0;
+        do {
+            int first = Math.max(0, end - 1);
+            for (int weight = 0; end < rows.size() && weight < STEP_WEIGHT_MAX; end++) {
+                weight += weightOf(rows.get(end));
+            }
+            try {
+                call(
+                        step(
+                                "attach",
+                                JsonObject.of(
+                                        "id",
+                                        partitionId,
+                                        "catalog",
+                                        partition.withRows(rows.subList(first, end)).encode())));
+            } catch (IOException failure) {
+                throw new UncheckedIOException(failure);
+            }
+        } while (end < rows.size());
+    }
+
+    private static int weightOf(Row row) {
+        return ROW_WEIGHT
+                + row.compacted().map(merged -> merged.parts().size()).orElse(0)
+                + row.copy().map(copy -> copy.aborted().size()).orElse(0);
+    }
+
+    /** A repeated request is refused if the first one succeeded, so the cluster's state decides. */
+    private void finish(long firstId) {
+        long gaps =
+                partitions.stream().flatMap(one -> one.rows().stream()).filter(Row::isGap).count();
+        Reply reply =
+                cluster.apply(
+                        step(
+                                "finish",
+                                JsonObject.of(
+                                        "partitions", partitions.size(), "lost_segments", gaps)));
+        if (reply instanceof Reply.Err err) {
+            JsonArray found = stateAfter(firstId - 1).getJsonArray("partitions");
+            if (found.isEmpty() || found.getJsonObject(0).getLong("id") != firstId) {
+                throw ServerConnection.refused(err);
+            }
+        }
+    }
+
+    private boolean tryAbort() {
+        try {
+            call(step("abort", new JsonObject()));
+            return true;
+        } catch (CliFailure unreachable) {
+            return false;
+        }
+    }
+
+    private Optional<JsonObject> pending() {
+        return Optional.ofNullable(stateAfter(Long.MAX_VALUE).getJsonObject("restoring_topics"))
+                .filter(restore -> id.equals(restore.getString("backup")));
+    }
+
+    private JsonObject stateAfter(long partitionId) {
+        return ServerConnection.json((Reply.Json) call(new BackupCommand.Catalog(partitionId)));
+    }
+
+    private Command step(String name, JsonObject fields) {
+        return new BackupCommand.Restore(fields.put("step", name).put("backup", id).toBuffer());
+    }
+
+    private Reply call(Command command) {
+        Reply reply = cluster.apply(command);
+        if (reply instanceof Reply.Err err) {
+            throw ServerConnection.refused(err);
+        }
+        return reply;
+    }
+
+    private static CliFailure refused(String message) {
+        return new CliFailure(ExitCode.REFUSED, message);
+    }
+}

@@ -1,0 +1,190 @@
+package io.walrus.node.segment.tiering;
+
+import java.io.IOException;
+import java.util.Collections;
+import io.walrus.node.storage.remote.CatalogKey;
+import io.walrus.node.storage.remote.ObjectKey;
+import io.walrus.node.segment.compaction.OldSegments;
+import java.util.HashMap;
+import java.util.Optional;
+import io.walrus.node.storage.remote.Manifest;
+import io.walrus.node.storage.packed.ObjectTail;
+import io.walrus.internal.store.ObjectStore;
+import java.util.concurrent.CompletableFuture;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.Compacted;
+import java.util.Map;
+import io.walrus.metadata.Tiering;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.ArrayList;
+import io.walrus.node.storage.remote.Manifest.Piece;
+import io.walrus.internal.store.ObjectStore.Item;
+
+/**
+ * Rebuilds a missing or damaged manifest from the other objects in the store, without writing any.
+ * An older copy of the metadata, or an attached topic, can name a manifest that was since replaced.
+ *
+ * <p>The manifests and the catalog that replaced it describe the same pieces. Any other piece
+ * describes itself, unless it has transactions, whose outcomes only the manifest had. The result
+ * must add up to the segment's row in the metadata.
+ */
+final class ManifestSearch {
+    private final ObjectStore objects;
+    private final Optional<Tiering> tiering;
+    private final SegmentMetadata row;
+    private final RemoteCopy lost;
+    private final ObjectKey range;
+
+    /** The objects of each segment number, from the latest owner that has any. */
+    private final Map<Integer, List<Item>> listed = new HashMap<>();
+
+    /** What manifests and catalogs say about each segment number. */
+    private final Map<Integer, List<Piece>> described = new HashMap<>();
+
+    private ManifestSearch(
+            ObjectStore objects, Optional<Tiering> tiering, SegmentMetadata row, ObjectKey range) {
+        this.objects = objects;
+        this.tiering = tiering;
+        this.row = row;
+        this.lost = row.remote().orElseThrow();
+        this.range = range;
+    }
+
+    /** Returns a folded segment's manifest, or empty if it can be neither read nor rebuilt. */
+    static CompletionStage<Optional<Manifest>> readOrRebuild(
+            TieringNode node, SegmentMetadata row) {
+        Optional<ObjectKey> range = ObjectKey.parse(row.remote().orElseThrow().key());
+        return node.manifestOf(row)
+                .thenCompose(
+                        stored ->
+                                stored.isPresent() || range.isEmpty()
+                                        ? CompletableFuture.completedStage(stored)
+                                        : rebuild(node, row, range.get()));
+    }
+
+    /** The view is from before the listing, so it still has any garbage that the listing shows. */
+    private static CompletionStage<Optional<Manifest>> rebuild(
+            TieringNode node, SegmentMetadata row, ObjectKey range) {
+        return node.call(
+                objects -> new ManifestSearch(objects, node.view().tiering(), row, range).run());
+    }
+
+    private Optional<Manifest> run() throws IOException {
+        if (mayHaveExpiredTwins()) {
+            return Optional.empty();
+        }
+        for (String owner : ownersNewestFirst()) {
+            readListing(owner);
+            readCatalog(owner);
+        }
+        var pieces = new ArrayList<Piece>();
+        long end = 0;
+        for (Compacted.Part part : row.parts()) {
+            Piece piece = part.start() == end ? pieceOf(part.number()).orElse(null) : null;
+            if (piece != null) {
+                pieces.add(new Piece(part.number(), end, piece.size(), piece.copy()));
+                end += piece.size().entries();
+            }
+        }
+        return Optional.of(new Manifest(pieces)).filter(this::addsUp);
+    }
+
+    /** A restored partition has the id and the numbers of a deleted one, whose pieces will go. */
+    private boolean mayHaveExpiredTwins() {
+        return !lost.isAttached()
+                && tiering.orElseThrow().garbage().entrySet().stream()
+                        .filter(one -> one.getValue() == Tiering.Garbage.EXPIRED_WITH_PIECES)
+                        .flatMap(one -> ObjectKey.parse(one.getKey()).stream())
+                        .anyMatch(this::overlaps);
+    }
+
+    private List<String> ownersNewestFirst() {
+        if (lost.isAttached()) {
+            return List.of(range.owner());
+        }
+        var owners = new ArrayList<>(tiering.orElseThrow().formerOwners());
+        owners.add(tiering.orElseThrow().owner());
+        Collections.reverse(owners);
+        return owners;
+    }
+
+    private void readListing(String owner) throws IOException {
+        // A manifest is listed under its first segment.
+        int earliest = Math.max(0, range.first() - OldSegments.FOLDED_PARTS_MAX);
+        var wider = new ObjectKey(owner, range.topicId(), earliest, range.last(), range.random());
+        var found = new HashMap<Integer, List<Item>>();
+        for (String prefix : wider.prefixesOf(owner).toList()) {
+            for (Item item : objects.list(prefix)) {
+                ObjectKey key = ObjectKey.parse(item.key()).filter(this::overlaps).orElse(null);
+                if (key != null && key.first() < key.last()) {
+                    Manifest.read(objects, item.key())
+                            .ifPresent(other -> other.pieces().forEach(this::add));
+                } else if (key != null && !isUnpublished(item.key())) {
+                    found.computeIfAbsent(key.first(), number -> new ArrayList<>()).add(item);
+                }
+            }
+        }
+        found.forEach(listed::putIfAbsent);
+    }
+
+    /** The pieces of a segment that was unfolded are rows of the catalog. */
+    private void readCatalog(String owner) throws IOException {
+        CatalogKey.firstIntact(objects, CatalogKey.list(objects, owner, range.topicId())).stream()
+                .flatMap(found -> found.catalog().rows().stream())
+                .filter(one -> one.copy().filter(copy -> !copy.isManifest()).isPresent())
+                .forEach(
+                        one ->
+                                add(
+                                        new Piece(
+                                                one.number(),
+                                                0,
+                                                one.size(),
+                                                one.copy().orElseThrow())));
+    }
+
+    private void add(Piece piece) {
+        Piece located = piece.beside(lost);
+        if (range.covers(located.copy().key()) && !isUnpublished(located.copy().key())) {
+            described.computeIfAbsent(piece.number(), number -> new ArrayList<>()).add(located);
+        }
+    }
+
+    /** A piece that is described but absent is returned too, so that only it counts as missing. */
+    private Optional<Piece> pieceOf(int number) throws IOException {
+        List<Item> items = listed.getOrDefault(number, List.of());
+        List<String> keys = items.stream().map(Item::key).toList();
+        Optional<Piece> known =
+                described.getOrDefault(number, List.of()).stream()
+                        .filter(piece -> keys.isEmpty() || keys.contains(piece.copy().key()))
+                        .findFirst();
+        if (known.isPresent() || items.size() != 1) {
+            return known;
+        }
+        String key = keys.get(0);
+        return ObjectTail.read(
+                        key,
+                        items.get(0).bytes(),
+                        (position, length) -> objects.read(key, position, length))
+                .map(tail -> new Piece(number, 0, tail.size(), tail.copy()));
+    }
+
+    private boolean addsUp(Manifest manifest) {
+        List<RemoteCopy> copies = manifest.pieces().stream().map(Piece::copy).toList();
+        return manifest.describes(row)
+                && copies.stream().mapToLong(RemoteCopy::records).sum() == lost.records()
+                && copies.stream().mapToLong(RemoteCopy::timestampMillisMax).max().orElseThrow()
+                        == lost.timestampMillisMax();
+    }
+
+    private boolean overlaps(ObjectKey other) {
+        return other.topicId() == range.topicId()
+                && other.first() <= range.last()
+                && range.first() <= other.last();
+    }
+
+    private boolean isUnpublished(String key) {
+        return tiering.filter(known -> known.has(key)).isPresent();
+    }
+}

@@ -1,0 +1,206 @@
+package io.walrus.node.storage.remote;
+
+import java.io.IOException;
+import io.walrus.internal.store.ObjectStores;
+import io.walrus.internal.store.ObjectStore;
+import io.walrus.metadata.RemoteCopy;
+import java.util.Iterator;
+import io.walrus.internal.store.StoreException;
+import java.util.Map;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.LinkedHashMap;
+
+/**
+ * Reads the keys of the form {@code LOCATION#KEY} from the stores of other clusters, and passes all
+ * other keys to the cluster's own store. It changes nothing at such a location, and a fault there
+ * does not count against the cluster's own store.
+ *
+ * <p>Thread-safe; the lock guards the open stores.
+ */
+public final class AttachedStores {
+    /** Each row of the metadata repeats the location. */
+    private static final int LOCATION_BYTES_MAX = 1_024;
+
+    /** Beyond this, the store that was used longest ago is closed. */
+    private static final int OPEN_MAX = 64;
+
+    private interface Read<T> {
+        T from(ObjectStore store, String key) throws IOException;
+    }
+
+    private final RemoteStore.Opener opener;
+    private final Map<String, ObjectStore> opened = new LinkedHashMap<>(16, 0.75f, true);
+
+    AttachedStores(RemoteStore.Opener opener) {
+        this.opener = opener;
+    }
+
+    /**
+     * Checks a key that a client has named. A location cannot name an endpoint or credentials, so
+     * the node uses only those of its own environment.
+     *
+     * @throws IllegalArgumentException unless it is a segment's key at a normalized location
+     */
+    public static ObjectKey check(String key) {
+        String location = RemoteCopy.locationOf(key);
+        return ObjectKey.parse(key)
+                .filter(
+                        parsed ->
+                                location.getBytes(StandardCharsets.UTF_8).length
+                                        <= LOCATION_BYTES_MAX)
+                .filter(parsed -> ObjectStores.normalize(location).equals(location))
+                .filter(
+                        parsed ->
+                                RemoteCopy.withoutLocation(parsed.owner()).matches("[\\w-]{1,64}"))
+                .orElseThrow(
+                        () ->
+                                new IllegalArgumentException(
+                                        "an object must be a segment in a bucket or an absolute directory, whose location has at most %d bytes and no '#'"
+                                                .formatted(LOCATION_BYTES_MAX)));
+    }
+
+    /** Returns a call that fails unless it can read the marker of each key's owner. */
+    public static RemoteStore.Call<Boolean> markersOf(List<ObjectKey> keys) {
+        return objects -> {
+            for (ObjectKey key : keys) {
+                objects.read(RemoteStore.markerOf(key.owner()), 0, 1);
+            }
+            return true;
+        };
+    }
+
+    /** Returns a store for all keys. It asks for the cluster's own only when a key needs that. */
+    ObjectStore beside(StoreWatch.Request<ObjectStore> own) {
+        return new Combined(own);
+    }
+
+    synchronized void close() {
+        closeDownTo(0);
+    }
+
+    private synchronized ObjectStore open(String location) throws IOException {
+        ObjectStore store = opened.get(location);
+        if (store == null) {
+            closeDownTo(OPEN_MAX - 1);
+            store = opener.open(location);
+            opened.put(location, store);
+        }
+        return store;
+    }
+
+    private void closeDownTo(int count) {
+        for (Iterator<ObjectStore> oldest = opened.values().iterator();
+                opened.size() > count;
+                oldest.remove()) {
+            try {
+                oldest.next().close();
+            } catch (IOException ignored) {
+                // Nothing was written to it.
+            }
+        }
+    }
+
+    /** As in the cluster's own store, absence counts only beside the marker of the key's owner. */
+    private static void requireMarker(ObjectStore store, String key) throws IOException {
+        String marker = RemoteStore.markerOf(key.split("/", 2)[0]);
+        try {
+            store.read(marker, 0, 1);
+        } catch (IOException failure) {
+            if (StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
+                throw new StoreException(
+                        StoreException.Kind.REFUSED,
+                        "the marker object %s is not in %s; check that every node reaches that bucket, or mounts that directory"
+                                .formatted(marker, store));
+            }
+            throw failure;
+        }
+    }
+
+    private final class Combined implements ObjectStore {
+        private final StoreWatch.Request<ObjectStore> own;
+
+        Combined(StoreWatch.Request<ObjectStore> own) {
+            this.own = own;
+        }
+
+        @Override
+        public byte[] read(String key, long position, int length) throws IOException {
+            return route(key, (store, there) -> store.read(there, position, length));
+        }
+
+        @Override
+        public int read(String key, long position, int length, Receiver receiver)
+                throws IOException {
+            return route(key, (store, there) -> store.read(there, position, length, receiver));
+        }
+
+        private <T> T route(String key, Read<T> read) throws IOException {
+            String location = RemoteCopy.locationOf(key);
+            if (location.isEmpty()) {
+                return read.from(own.send(), key);
+            }
+            ObjectStore store = open(location);
+            String there = RemoteCopy.withoutLocation(key);
+            try {
+                return read.from(store, there);
+            } catch (IOException failure) {
+                if (!StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
+                    throw failure;
+                }
+                requireMarker(store, there);
+                return read.from(store, there);
+            }
+        }
+
+        @Override
+        public List<Item> list(String prefix) throws IOException {
+            String location = RemoteCopy.locationOf(prefix);
+            if (location.isEmpty()) {
+                return own.send().list(prefix);
+            }
+            ObjectStore store = open(location);
+            String there = RemoteCopy.withoutLocation(prefix);
+            requireMarker(store, there);
+            return store.list(there).stream()
+                    .map(
+                            item ->
+                                    new Item(
+                                            location + RemoteCopy.LOCATION_END + item.key(),
+                                            item.bytes()))
+                    .toList();
+        }
+
+        @Override
+        public Upload create(String key) throws IOException {
+            return toChange(key).create(key);
+        }
+
+        @Override
+        public void create(String key, byte[] bytes) throws IOException {
+            toChange(key).create(key, bytes);
+        }
+
+        @Override
+        public void replace(String key, byte[] bytes) throws IOException {
+            toChange(key).replace(key, bytes);
+        }
+
+        @Override
+        public void delete(String key) throws IOException {
+            toChange(key).delete(key);
+        }
+
+        private ObjectStore toChange(String key) throws IOException {
+            if (!RemoteCopy.locationOf(key).isEmpty()) {
+                throw new IllegalArgumentException(
+                        "an attached object must not be changed, got " + key);
+            }
+            return own.send();
+        }
+
+        /** Does nothing, because all calls share the underlying stores. */
+        @Override
+        public void close() {}
+    }
+}
