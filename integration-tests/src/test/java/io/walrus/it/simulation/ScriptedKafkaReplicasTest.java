@@ -105,11 +105,13 @@ final class ScriptedKafkaReplicasTest {
                     tool.assertAllInSync(1);
                     assertThat(tool.ongoing()).isEmpty();
                     tool.script.clients.insist(new Command.Roll(TOPIC));
+                    time.runFor(200);
                     tool.script.clients.insist(
                             new Command.Append(TOPIC + "@0", Buffer.buffer("b")));
                     Machine only = tool.script.replicas().get(0);
                     tool.script.clients.insist(new Command.Roll(TOPIC));
-                    tool.nodeId = tool.script.replicas().get(0).id;
+                    time.runFor(200);
+                    tool.nodeId = only.id % 4 + 1;
                     only.kill();
                     time.runFor(5_000);
 

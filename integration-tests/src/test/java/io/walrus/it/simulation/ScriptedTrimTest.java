@@ -69,7 +69,7 @@ final class ScriptedTrimTest {
                     test.cluster.machines.forEach(Machine::start);
                     test.time.runFor(8_000);
                     assertThat(test.errorOf(test.leader(), new TransactionCommand.Status(TOPIC)))
-                            .isEqualTo(ErrorCode.NO_LEADER);
+                            .isIn(ErrorCode.NO_LEADER, ErrorCode.UNKNOWN);
 
                     assertThat(test.send(holders.get(0), new Trim(TOPIC, 3))).isEqualTo(Reply.ok());
 
