@@ -90,8 +90,14 @@ final class AwsSettings {
                 .map(AwsSettings::parseEndpoint);
     }
 
+    boolean usesPathStyle(S3Location location) {
+        return location.get(S3Location.Parameter.PATH_STYLE)
+                .map(Boolean::parseBoolean)
+                .orElseGet(this::needsPathStyle);
+    }
+
     /** A bucket's name cannot be put in front of an IP address or of localhost. */
-    boolean needsPathStyle() {
+    private boolean needsPathStyle() {
         return property("s3.addressing_style").orElse("").equals("path")
                 || endpoint("s3").map(URI::getHost).orElse("").matches("[0-9.]+|\\[.*]|localhost");
     }
@@ -103,6 +109,10 @@ final class AwsSettings {
                 UrlConnectionHttpClient.builder()
                         .connectionTimeout(CONNECT_TIMEOUT)
                         .socketTimeout(silenceMax);
+        variable("AWS_CA_BUNDLE")
+                .or(() -> property("ca_bundle"))
+                .map(file -> CaBundle.trustManagers(Path.of(file)))
+                .ifPresent(managers -> http.tlsTrustManagersProvider(() -> managers));
         var retries =
                 AwsRetryStrategy.standardRetryStrategy().toBuilder()
                         .maxAttempts(ATTEMPTS_MAX)

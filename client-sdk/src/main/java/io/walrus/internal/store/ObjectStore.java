@@ -23,7 +23,10 @@ public interface ObjectStore extends Closeable {
     interface Upload extends Closeable {
         void write(byte[] bytes) throws IOException;
 
-        /** Creates the object, or fails with {@link StoreException.Kind#EXISTS}. */
+        /**
+         * Creates the object, or fails with {@link StoreException.Kind#EXISTS}. On a server without
+         * conditional writes, two simultaneous commits of one key may both succeed.
+         */
         void commit() throws IOException;
     }
 

@@ -46,6 +46,13 @@ public final class ObjectStores {
      */
     public static ObjectStore open(String location, Map<String, String> environment)
             throws IOException {
+        return open(location, environment, OutageRetries.none());
+    }
+
+    /** Likewise, for a command that can wait until a bucket's outage ends. */
+    public static ObjectStore open(
+            String location, Map<String, String> environment, OutageRetries retries)
+            throws IOException {
         if (isDirectory(location)) {
             return new DirectoryStore(Path.of(location));
         }
@@ -54,7 +61,7 @@ public final class ObjectStores {
         Module client = ObjectStores.class.getModule();
         client.addReads(client.getClassLoader().getUnnamedModule());
         try {
-            return S3Store.open(bucket, environment);
+            return S3Store.open(bucket, environment, retries);
         } catch (NoClassDefFoundError missing) {
             throw new StoreException(
                     Kind.REFUSED,

@@ -3,8 +3,13 @@ package io.walrus.internal.store;
 import io.walrus.internal.store.StoreException.Kind;
 import java.io.IOException;
 import java.net.URI;
+import java.net.UnknownHostException;
+import java.security.InvalidAlgorithmParameterException;
+import java.security.cert.CertificateException;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
@@ -16,11 +21,20 @@ import software.amazon.awssdk.core.exception.SdkClientException;
  */
 final class S3Errors {
     private static final int REASON_CHARS_MAX = 400;
+    private static final String INCOMPLETE = "the response is incomplete, or is not from S3";
     private static final String CHECK_REGION = "set AWS_REGION to the bucket's region";
+
+    private static final String TRUST_SERVER =
+            "check the server's certificate, and for a private authority set AWS_CA_BUNDLE to its PEM file, or give javax.net.ssl.trustStore its trustStorePassword";
+    private static final String TRY_PATH_STYLE =
+            "; if the server does not support buckets in host names, add the parameter path-style=true, as in '%s?path-style=true'";
 
     private final S3Location location;
     private final String server;
     private final S3Credentials credentials;
+
+    /** Whether the bucket is in the host name of a server that may not expect it there. */
+    private final boolean mayNeedPathStyle;
 
     S3Errors(S3Location location, AwsSettings settings, S3Credentials credentials) {
         this.location = location;
@@ -29,6 +43,8 @@ final class S3Errors {
                         + " in "
                         + settings.region();
         this.credentials = credentials;
+        this.mayNeedPathStyle =
+                settings.endpoint("s3").isPresent() && !settings.usesPathStyle(location);
     }
 
     IOException translate(String action, String key, RuntimeException failure) {
@@ -36,10 +52,23 @@ final class S3Errors {
                 "cannot %s %s/%s at %s: %s"
                         .formatted(action, location.url(), key, server, reason(failure));
         Optional<String> advice =
-                failure instanceof AwsServiceException answer ? advice(answer) : Optional.empty();
+                failure instanceof AwsServiceException answer
+                        ? advice(answer)
+                        : trustAdvice(failure);
+        String hint =
+                mayNeedPathStyle && mayBeMisaddressed(failure)
+                        ? TRY_PATH_STYLE.formatted(location.url())
+                        : "";
         return advice.isPresent()
-                ? new StoreException(Kind.REFUSED, message + "; " + advice.get())
-                : new IOException(message + "; check the server and its address, and try again");
+                ? new StoreException(Kind.REFUSED, message + "; " + advice.get() + hint)
+                : new IOException(
+                        message + "; check the server and its address, and try again" + hint);
+    }
+
+    /** Whether the server has refused a request without blaming the credentials. */
+    static boolean isDenial(AwsServiceException answer) {
+        return answer.statusCode() == 403
+                && Set.of("AccessDenied", "Forbidden", "").contains(codeOf(answer));
     }
 
     static boolean hasCode(Throwable failure, String code) {
@@ -57,7 +86,7 @@ final class S3Errors {
     /** The SDK takes a response that ends after its headers for a result without fields. */
     static <T> T required(@Nullable T field) {
         if (field == null) {
-            throw SdkClientException.create("the response is incomplete, or is not from S3");
+            throw SdkClientException.create(INCOMPLETE);
         }
         return field;
     }
@@ -78,6 +107,29 @@ final class S3Errors {
                         .replaceAll("\\p{Cc}+", " ")
                         .replaceAll(" \\(SDK Attempt Count: \\d+\\)", "");
         return text.substring(0, Math.min(text.length(), REASON_CHARS_MAX));
+    }
+
+    /** A trust store without its password has no anchors, which is an invalid parameter. */
+    private static Optional<String> trustAdvice(Throwable failure) {
+        return hasCause(failure, CertificateException.class)
+                        || hasCause(failure, InvalidAlgorithmParameterException.class)
+                ? Optional.of(TRUST_SERVER)
+                : Optional.empty();
+    }
+
+    /** The host name may be unknown or uncertified, or the server may take the key for a bucket. */
+    private static boolean mayBeMisaddressed(Throwable failure) {
+        if (failure instanceof AwsServiceException answer) {
+            return Set.of(400, 404, 405).contains(answer.statusCode());
+        }
+        return hasCause(failure, UnknownHostException.class)
+                || hasCause(failure, CertificateException.class)
+                || String.valueOf(failure.getMessage()).contains(INCOMPLETE);
+    }
+
+    private static boolean hasCause(Throwable failure, Class<? extends Throwable> type) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(type::isInstance);
     }
 
     /** Returns what an operator has to do, or nothing if the failure may be temporary. */
@@ -107,7 +159,8 @@ final class S3Errors {
     private static @Nullable String adviceByStatus(AwsServiceException answer) {
         return switch (answer.statusCode()) {
             case 301, 307 -> regionAdvice(answer);
-            case 401, 403 -> "check the credentials, and their permissions for this bucket";
+            case 401, 403 ->
+                    "check the credentials, and their permissions for this bucket, which must include s3:ListBucket";
             case 400, 405, 501 ->
                     "check the location's parameters, and that the server supports this request";
             default -> null;

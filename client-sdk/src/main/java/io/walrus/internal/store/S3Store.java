@@ -32,6 +32,7 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 /** Keeps objects below a prefix of a bucket, on any server that implements the S3 API. */
 final class S3Store implements ObjectStore {
     private static final int DEFAULT_TIMEOUT_SECONDS = 20;
+    private static final int OUTAGE_TIMEOUTS_MAX = 3;
     private static final int READ_BYTES_MAX = 1 << 30;
     private static final Pattern CONTENT_RANGE =
             Pattern.compile("bytes (\\d{1,18})-\\d+/(\\d{1,18})");
@@ -44,22 +45,22 @@ final class S3Store implements ObjectStore {
 
     private final S3Location location;
     private final S3Credentials credentials;
-    private final S3Errors errors;
+    private final S3Requests requests;
     private final S3Client client;
 
-    private S3Store(S3Location location, AwsSettings settings) {
+    private S3Store(
+            S3Location location,
+            Map<String, String> environment,
+            Duration timeout,
+            OutageRetries retries) {
+        var settings = new AwsSettings(environment, timeout);
         this.location = location;
         S3ClientBuilder builder = settings.configure(S3Client.builder(), "s3");
         this.credentials = new S3Credentials(settings);
-        this.errors = new S3Errors(location, settings, credentials);
-        boolean isPathStyle =
-                location.get(S3Location.Parameter.PATH_STYLE)
-                        .map(Boolean::parseBoolean)
-                        .orElseGet(settings::needsPathStyle);
         // Many servers reject the SDK's newer checksums and chunked bodies. All know Content-MD5.
         var dialect =
                 S3Configuration.builder()
-                        .pathStyleAccessEnabled(isPathStyle)
+                        .pathStyleAccessEnabled(settings.usesPathStyle(location))
                         .chunkedEncodingEnabled(false)
                         .expectContinueThresholdInBytes(UNANNOUNCED_BYTES_MAX);
         this.client =
@@ -68,16 +69,25 @@ final class S3Store implements ObjectStore {
                         .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                         .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                         .build();
+        var errors = new S3Errors(location, settings, credentials);
+        this.requests =
+                new S3Requests(
+                        client,
+                        location,
+                        errors,
+                        retries,
+                        timeout.multipliedBy(OUTAGE_TIMEOUTS_MAX));
     }
 
-    static ObjectStore open(S3Location location, Map<String, String> environment)
+    static ObjectStore open(
+            S3Location location, Map<String, String> environment, OutageRetries retries)
             throws StoreException {
         int seconds =
                 location.get(S3Location.Parameter.TIMEOUT_SECONDS)
                         .map(Integer::parseInt)
                         .orElse(DEFAULT_TIMEOUT_SECONDS);
         try {
-            return new S3Store(location, new AwsSettings(environment, Duration.ofSeconds(seconds)));
+            return new S3Store(location, environment, Duration.ofSeconds(seconds), retries);
         } catch (IllegalArgumentException | SdkException invalid) {
             throw new StoreException(
                     Kind.REFUSED, "cannot open " + location.url() + ": " + invalid.getMessage());
@@ -86,12 +96,12 @@ final class S3Store implements ObjectStore {
 
     @Override
     public Upload create(String key) {
-        return new S3Upload(client, errors, location, key, false);
+        return new S3Upload(client, requests, location, key, false);
     }
 
     @Override
     public void replace(String key, byte[] bytes) throws IOException {
-        try (var upload = new S3Upload(client, errors, location, key, true)) {
+        try (var upload = new S3Upload(client, requests, location, key, true)) {
             upload.write(bytes);
             upload.commit();
         }
@@ -109,12 +119,28 @@ final class S3Store implements ObjectStore {
 
     private <T> T readWith(RangeReader<T> reader, String key, long position, int length)
             throws IOException {
+        String path = location.resolve(key);
+        return requests.send(
+                "read",
+                key,
+                () -> {
+                    try {
+                        return requests.onObject(path, () -> get(reader, path, position, length));
+                    } catch (NoSuchKeyException absent) {
+                        throw new StoreException(
+                                Kind.NOT_FOUND, this + "/" + key + " does not exist");
+                    }
+                });
+    }
+
+    private <T> T get(RangeReader<T> reader, String path, long position, int length)
+            throws IOException {
         // HTTP has no empty ranges.
         int asked = Math.max(1, length);
         var request =
                 GetObjectRequest.builder()
                         .bucket(location.bucket())
-                        .key(location.resolve(key))
+                        .key(path)
                         .range("bytes=" + position + "-" + (position + asked - 1));
         try {
             // The timeouts and retries cover the body only if it is read within the call.
@@ -122,13 +148,11 @@ final class S3Store implements ObjectStore {
                     request.build(),
                     (response, body) ->
                             readBody(reader, body, bytesDue(response, position, length)));
-        } catch (NoSuchKeyException absent) {
-            throw new StoreException(Kind.NOT_FOUND, this + "/" + key + " does not exist");
         } catch (RuntimeException failure) {
             if (S3Errors.hasStatus(failure, 416)) {
                 return reader.read(InputStream.nullInputStream(), 0);
             }
-            throw errors.translate("read", key, failure);
+            throw failure;
         }
     }
 
@@ -148,23 +172,23 @@ final class S3Store implements ObjectStore {
                         .bucket(location.bucket())
                         .prefix(location.resolve(prefix))
                         .delimiter(delimiter);
+        return requests.send("list", prefix, () -> listPages(request.build()));
+    }
+
+    private List<Item> listPages(ListObjectsV2Request request) {
         var items = new ArrayList<Item>();
-        try {
-            for (ListObjectsV2Response page : client.listObjectsV2Paginator(request.build())) {
-                if (S3Errors.required(page.isTruncated())) {
-                    S3Errors.required(page.nextContinuationToken());
-                }
-                // Some servers and consoles represent a folder by an empty object.
-                page.contents().stream()
-                        .filter(object -> !object.key().endsWith("/"))
-                        .map(this::itemOf)
-                        .forEach(items::add);
-                for (var folder : page.commonPrefixes()) {
-                    items.add(new Item(folder.prefix().substring(location.prefix().length()), 0));
-                }
+        for (ListObjectsV2Response page : client.listObjectsV2Paginator(request)) {
+            if (S3Errors.required(page.isTruncated())) {
+                S3Errors.required(page.nextContinuationToken());
             }
-        } catch (RuntimeException failure) {
-            throw errors.translate("list", prefix, failure);
+            // Some servers and consoles represent a folder by an empty object.
+            page.contents().stream()
+                    .filter(object -> !object.key().endsWith("/"))
+                    .map(this::itemOf)
+                    .forEach(items::add);
+            for (var folder : page.commonPrefixes()) {
+                items.add(new Item(folder.prefix().substring(location.prefix().length()), 0));
+            }
         }
         items.sort(Comparator.comparing(Item::key));
         return items;
@@ -173,24 +197,25 @@ final class S3Store implements ObjectStore {
     @Override
     public void delete(String key) throws IOException {
         String path = location.resolve(key);
+        requests.run("delete", key, () -> deleteWithUploads(path));
+    }
+
+    private void deleteWithUploads(String path) {
         try {
             // In the other order, an upload could complete between the two steps.
             abortUploads(path);
             client.deleteObject(request -> request.bucket(location.bucket()).key(path));
         } catch (RuntimeException failure) {
             if (!S3Errors.hasCode(failure, "NoSuchKey")) {
-                throw errors.translate("delete", key, failure);
+                throw failure;
             }
         }
     }
 
     @Override
     public void discardUploads(String key) throws IOException {
-        try {
-            abortUploads(location.resolve(key));
-        } catch (RuntimeException failure) {
-            throw errors.translate("abort the uploads of", key, failure);
-        }
+        String path = location.resolve(key);
+        requests.run("abort the uploads of", key, () -> abortUploads(path));
     }
 
     @Override

@@ -13,12 +13,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompleteMultipartUploadRequest;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.CreateMultipartUploadRequest;
+import software.amazon.awssdk.services.s3.model.HeadObjectRequest;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.NoSuchUploadException;
@@ -40,11 +40,11 @@ final class S3Upload implements ObjectStore.Upload {
     private static final String WRITER = "walrus-writer";
 
     private final S3Client client;
-    private final S3Errors errors;
+    private final S3Requests requests;
     private final S3Location location;
     private final String key;
     private final String path;
-    private final @Nullable String ifNoneMatch;
+    private final boolean replaces;
     private final String writer = UUID.randomUUID().toString();
     private final List<CompletedPart> parts = new ArrayList<>();
 
@@ -58,13 +58,18 @@ final class S3Upload implements ObjectStore.Upload {
     /** Present while the server has an unfinished multipart upload. */
     private @Nullable String uploadId;
 
-    S3Upload(S3Client client, S3Errors errors, S3Location location, String key, boolean replaces) {
+    S3Upload(
+            S3Client client,
+            S3Requests requests,
+            S3Location location,
+            String key,
+            boolean replaces) {
         this.client = client;
-        this.errors = errors;
+        this.requests = requests;
         this.location = location;
         this.key = key;
         this.path = location.resolve(key);
-        this.ifNoneMatch = replaces ? null : "*";
+        this.replaces = replaces;
     }
 
     @Override
@@ -77,9 +82,9 @@ final class S3Upload implements ObjectStore.Upload {
                 }
                 position += fill(bytes, position);
             }
-        } catch (RuntimeException failure) {
+        } catch (IOException failure) {
             hasEnded = true;
-            throw errors.translate("write", key, failure);
+            throw failure;
         }
     }
 
@@ -87,12 +92,12 @@ final class S3Upload implements ObjectStore.Upload {
     public void commit() throws IOException {
         requireOpen();
         hasEnded = true;
-        try {
-            finish();
-            uploadId = null;
-        } catch (RuntimeException failure) {
-            throw errors.translate("write", key, failure);
+        if (uploadId != null) {
+            sendPart();
         }
+        String md5 = md5();
+        requests.run("write", key, () -> finish(md5));
+        uploadId = null;
     }
 
     @Override
@@ -101,12 +106,11 @@ final class S3Upload implements ObjectStore.Upload {
         uploadId = null;
         hasEnded = true;
         buffer = new byte[0];
-        try {
-            if (unfinished != null) {
-                abort(client, location.bucket(), path, unfinished);
-            }
-        } catch (RuntimeException failure) {
-            throw errors.translate("abort the upload of", key, failure);
+        if (unfinished != null) {
+            requests.run(
+                    "abort the upload of",
+                    key,
+                    () -> abort(client, location.bucket(), path, unfinished));
         }
     }
 
@@ -133,13 +137,12 @@ final class S3Upload implements ObjectStore.Upload {
         return count;
     }
 
-    private void finish() throws StoreException {
+    private void finish(String md5) throws IOException {
         try {
-            if (uploadId == null) {
-                put();
-            } else {
-                sendPart();
-                complete();
+            if (replaces) {
+                publish(md5, null);
+            } else if (!requests.hasConditionalWrites() || !publishConditionally(md5)) {
+                publishUnlessFound(md5);
             }
         } catch (S3Exception failure) {
             boolean exists =
@@ -150,8 +153,7 @@ final class S3Upload implements ObjectStore.Upload {
                     return;
                 }
                 if (exists) {
-                    throw new StoreException(
-                            Kind.EXISTS, location.url() + "/" + key + " already exists");
+                    throw alreadyExists();
                 }
             } else if (S3Errors.hasCode(failure, "") && failure.statusCode() < 500) {
                 // The JDK discards the text of a refusal that precedes a large body. If the bucket
@@ -163,14 +165,50 @@ final class S3Upload implements ObjectStore.Upload {
         }
     }
 
-    private void put() {
+    /** Returns false if the server does not implement the request. */
+    private boolean publishConditionally(String md5) {
+        try {
+            publish(md5, "*");
+            return true;
+        } catch (S3Exception failure) {
+            if (S3Errors.hasStatus(failure, 501) || S3Errors.hasCode(failure, "NotImplemented")) {
+                return false;
+            }
+            throw failure;
+        }
+    }
+
+    private void publishUnlessFound(String md5) throws IOException {
+        Optional<String> found = storedWriter();
+        if (found.isEmpty()) {
+            publish(md5, null);
+            // Only this success shows that it was the condition which the server did not implement.
+            requests.stopConditionalWrites();
+        } else if (!found.get().equals(writer)) {
+            throw alreadyExists();
+        }
+    }
+
+    private void publish(String md5, @Nullable String ifNoneMatch) {
+        if (uploadId == null) {
+            put(md5, ifNoneMatch);
+        } else {
+            complete(ifNoneMatch);
+        }
+    }
+
+    private StoreException alreadyExists() {
+        return new StoreException(Kind.EXISTS, location.url() + "/" + key + " already exists");
+    }
+
+    private void put(String md5, @Nullable String ifNoneMatch) {
         var request =
                 PutObjectRequest.builder()
                         .bucket(location.bucket())
                         .key(path)
                         .ifNoneMatch(ifNoneMatch)
                         .metadata(Map.of(WRITER, writer))
-                        .contentMD5(md5());
+                        .contentMD5(md5);
         location.get(S3Location.Parameter.SSE).ifPresent(request::serverSideEncryption);
         location.get(S3Location.Parameter.SSE_KMS_KEY_ID).ifPresent(request::ssekmsKeyId);
         S3Errors.required(client.putObject(request.build(), body()).eTag());
@@ -187,13 +225,14 @@ final class S3Upload implements ObjectStore.Upload {
         return S3Errors.required(client.createMultipartUpload(request.build()).uploadId());
     }
 
-    private void sendPart() {
+    private void sendPart() throws IOException {
         int number = parts.size() + 1;
         if (number > PARTS_MAX) {
-            throw SdkClientException.create("an object can have at most 10,000 parts of 8 MiB");
+            throw new IOException(
+                    "cannot write " + key + ": an object can have at most 10,000 parts of 8 MiB");
         }
         if (uploadId == null) {
-            uploadId = begin();
+            uploadId = requests.send("write", key, this::begin);
         }
         var request =
                 UploadPartRequest.builder()
@@ -202,12 +241,16 @@ final class S3Upload implements ObjectStore.Upload {
                         .uploadId(uploadId)
                         .partNumber(number)
                         .contentMD5(md5());
-        String tag = S3Errors.required(client.uploadPart(request.build(), body()).eTag());
+        String tag = requests.send("write", key, () -> upload(request.build()));
         parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
         buffered = 0;
     }
 
-    private void complete() {
+    private String upload(UploadPartRequest part) {
+        return S3Errors.required(client.uploadPart(part, body()).eTag());
+    }
+
+    private void complete(@Nullable String ifNoneMatch) {
         var request =
                 CompleteMultipartUploadRequest.builder()
                         .bucket(location.bucket())
@@ -219,10 +262,10 @@ final class S3Upload implements ObjectStore.Upload {
     }
 
     /** Returns nothing if there is no object, and an empty id if another program wrote it. */
-    private Optional<String> storedWriter() {
+    private Optional<String> storedWriter() throws IOException {
+        var request = HeadObjectRequest.builder().bucket(location.bucket()).key(path).build();
         try {
-            HeadObjectResponse head =
-                    client.headObject(request -> request.bucket(location.bucket()).key(path));
+            HeadObjectResponse head = requests.onObject(path, () -> client.headObject(request));
             // Servers differ in the case of this name, which only the lookup of a header ignores.
             return Optional.of(
                     head.sdkHttpResponse().firstMatchingHeader("x-amz-meta-" + WRITER).orElse(""));

@@ -13,6 +13,15 @@ import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.ObjectStores;
 import io.walrus.internal.store.StoreException;
 import io.walrus.internal.store.StoreException.Kind;
+import com.sun.net.httpserver.HttpsServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import io.walrus.internal.store.OutageRetries;
+import java.security.KeyStore;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Objects;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -38,6 +47,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What the S3 client sends, and how it treats responses that a healthy server does not give. */
 @Tag("slow")
 class S3RequestsTest {
+    private static final String LISTING =
+            "<R><IsTruncated>%s</IsTruncated><Contents><Key>%s</Key><Size>1</Size></Contents></R>";
+
     @TempDir Path dir;
     private HttpServer server;
     private Map<String, String> environment;
@@ -231,6 +243,133 @@ class S3RequestsTest {
     }
 
     @Test
+    void commandOutlastsAnOutageOfEachRequest() throws IOException {
+        var bucket = new OneObject();
+        // The SDK itself does not retry this status, so only the command's own retries can help.
+        handler =
+                exchange -> {
+                    if (requests.size() % 2 == 1) {
+                        reply(exchange, 507, "");
+                    } else {
+                        bucket.handle(exchange);
+                    }
+                };
+        var warnings = new ArrayList<String>();
+        try (var store =
+                ObjectStores.open("s3://logs/x", environment, new OutageRetries(warnings::add))) {
+            store.create("a", new byte[StoreContract.LARGE]);
+            store.replace("a", "abc".getBytes(UTF_8));
+            assertThat(sent("Content-MD5")).isEqualTo("kAFQmDzST7DWlj99KOF/cg==");
+            assertThat(store.read("a")).isNotEmpty();
+            assertThat(store.list("")).hasSize(1);
+            store.discardUploads("a");
+        }
+        assertThat(warnings).first().asString().contains("up to 60 seconds", "HTTP 507");
+    }
+
+    @Test
+    void neitherANodeNorARefusedCommandWaits() throws IOException {
+        try (var node = open("");
+                var command =
+                        ObjectStores.open(
+                                "s3://logs/x", environment, new OutageRetries(warning -> {}))) {
+            handler = exchange -> reply(exchange, 507, "");
+            assertThatThrownBy(() -> node.read("a")).isExactlyInstanceOf(IOException.class);
+            handler = exchange -> reply(exchange, 401, "");
+            assertThatThrownBy(() -> command.read("a")).isInstanceOf(StoreException.class);
+        }
+        assertThat(requests).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 1 << 20, StoreContract.LARGE})
+    void serverWithoutConditionalWritesKeepsAnExistingObject(int size) throws IOException {
+        var bucket = new OneObject();
+        handler =
+                exchange -> {
+                    if (exchange.getRequestHeaders().containsKey("If-None-Match")) {
+                        reply(exchange, 501, "<Error><Code>NotImplemented</Code></Error>");
+                    } else {
+                        bucket.handle(exchange);
+                    }
+                };
+        try (var store = open("")) {
+            store.create("a", new byte[size]);
+            assertThatThrownBy(() -> store.create("a", new byte[1]))
+                    .matches(failure -> StoreException.is(Kind.EXISTS, failure));
+        }
+        assertThat(requests).filteredOn(headers -> headers.containsKey("If-None-Match")).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "AccessDenied, 200, false, x/ab, NOT_FOUND",
+        "AccessDenied, 200, false, x/a, REFUSED",
+        "AccessDenied, 200, true, x/ab, REFUSED",
+        "AccessDenied, 403, false, x/ab, REFUSED",
+        "InvalidObjectState, 200, false, x/ab, REFUSED"
+    })
+    void deniedObjectIsAbsentOnlyIfAWholeListingLacksIt(
+            String code, int listStatus, boolean isTruncated, String listed, Kind kind)
+            throws IOException {
+        handler =
+                exchange -> {
+                    if (exchange.getRequestURI().getQuery() == null) {
+                        reply(exchange, 403, "<Error><Code>" + code + "</Code></Error>");
+                    } else {
+                        reply(exchange, listStatus, LISTING.formatted(isTruncated, listed));
+                    }
+                };
+        try (var store = open("")) {
+            assertThatThrownBy(() -> store.read("a"))
+                    .matches(failure -> StoreException.is(kind, failure));
+        }
+    }
+
+    @Test
+    void privateAuthorityIsTrustedThroughItsBundle() throws Exception {
+        Path bundle = dir.resolve("ca.pem");
+        server.stop(0);
+        var https =
+                HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server = https;
+        https.setHttpsConfigurator(new HttpsConfigurator(selfSigned(bundle)));
+        https.createContext("/", handler);
+        https.start();
+        environment.put("AWS_ENDPOINT_URL", "https://127.0.0.1:" + https.getAddress().getPort());
+        assertThatThrownBy(this::authorization)
+                .hasMessageContaining("set AWS_CA_BUNDLE")
+                .matches(failure -> StoreException.is(Kind.REFUSED, failure));
+        environment.put("AWS_CA_BUNDLE", dir.resolve("mistyped").toString());
+        assertThatThrownBy(this::authorization).hasMessageContaining("a file of PEM certificates");
+
+        environment.put("AWS_CA_BUNDLE", bundle.toString());
+
+        try (var store = open("")) {
+            store.create("a", new byte[1]);
+        }
+    }
+
+    private SSLContext selfSigned(Path pem) throws Exception {
+        String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
+        Path file = dir.resolve("server.p12");
+        var command = new ArrayList<>(List.of(keytool, "-genkeypair", "-keyalg", "EC"));
+        command.addAll(List.of("-alias", "s3", "-dname", "CN=s3", "-ext", "san=ip:127.0.0.1"));
+        command.addAll(List.of("-keystore", file.toString(), "-storepass", "madeup"));
+        assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
+        KeyStore store = KeyStore.getInstance(file.toFile(), "madeup".toCharArray());
+        String encoded =
+                Base64.getMimeEncoder().encodeToString(store.getCertificate("s3").getEncoded());
+        Files.write(
+                pem, List.of("-----BEGIN CERTIFICATE-----", encoded, "-----END CERTIFICATE-----"));
+        var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        keys.init(store, "madeup".toCharArray());
+        var context = SSLContext.getInstance("TLS");
+        context.init(keys.getKeyManagers(), null, null);
+        return context;
+    }
+
+    @Test
     void silentServerIsAnOutage() throws IOException {
         handler = exchange -> {};
         try (var store = open("?timeout-seconds=1")) {
@@ -277,6 +416,33 @@ class S3RequestsTest {
 
     private String sent(String header) {
         return String.valueOf(requests.get(requests.size() - 1).getFirst(header));
+    }
+
+    /** A bucket that denies access to the key x/a until that has been written. */
+    private static final class OneObject implements HttpHandler {
+        private volatile boolean exists;
+
+        @Override
+        public void handle(HttpExchange exchange) throws IOException {
+            String query = Objects.requireNonNullElse(exchange.getRequestURI().getQuery(), "");
+            String method = exchange.getRequestMethod();
+            exchange.getResponseHeaders().add("ETag", "tag");
+            if (method.startsWith("P")) {
+                if (query.isEmpty() || (method.equals("POST") && query.contains("uploadId"))) {
+                    exists = true;
+                }
+                reply(
+                        exchange,
+                        200,
+                        method.equals("PUT")
+                                ? ""
+                                : "<R><UploadId>1</UploadId><ETag>tag</ETag></R>");
+            } else if (query.isEmpty()) {
+                reply(exchange, exists ? 200 : 403, method.equals("GET") ? "content" : "");
+            } else {
+                reply(exchange, 200, LISTING.formatted(false, exists ? "x/a" : "x/ab"));
+            }
+        }
     }
 
     private static void accept(HttpExchange exchange) throws IOException {
