@@ -184,6 +184,7 @@ public sealed interface BackupCommand extends Command.OfBackups {
      * <ul>
      *   <li>{@code begin}: Starts or resumes a restore. Fails if the cluster has topics. Further
      *       keys: {@code cluster}, and the number of {@code partitions}.
+     *   <li>{@code check}: Fails if {@code begin} with the same keys would, and changes nothing.
      *   <li>{@code begin-topics}: Starts or resumes a restore into a cluster that is in use. It
      *       reserves the names, and consecutive ids from {@code first_id}, which {@code LOAD} and
      *       {@code stage} must use. Fails if a topic exists. Further keys: the new names of the

@@ -43,7 +43,7 @@ public final class PolicyCalls {
                         read(Policy.Part.QUOTAS, false)));
     }
 
-    Policy read(Policy.Part part, boolean withVerifiers) {
+    public Policy read(Policy.Part part, boolean withVerifiers) {
         var pages = new ArrayList<Policy>();
         var query = new Policy.Query(part, Optional.empty(), Optional.empty(), withVerifiers);
         do {

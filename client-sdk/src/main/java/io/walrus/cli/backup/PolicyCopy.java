@@ -5,17 +5,25 @@ import io.walrus.cli.access.PolicyCalls;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.internal.Policy;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.StringJoiner;
 
 /**
  * Copies the users, ACLs and quotas from a cluster to a snapshot, and back.
  *
  * <p>A restore stores them before it begins. Every node applies the metadata in order, so none can
- * show a restored topic without its ACLs.
+ * show a restored topic without its ACLs. It also follows that an unfinished restore has stored
+ * them, and that any difference from the snapshot is an operator's change.
  */
 final class PolicyCopy {
+    static final String RESUMED =
+            "The users, ACLs and quotas were left as they are, because a restore stores them only when it begins.";
+    static final String SKIPPED =
+            "The snapshot's users, ACLs and quotas were not restored, so this cluster's own rules apply to the topics.";
+
     private static final int READS_MAX = 10;
     private static final int NAMED_USERS_MAX = 20;
     private static final String SKIP_ADVICE =
@@ -48,8 +56,11 @@ final class PolicyCopy {
                 "the users, ACLs or quotas kept changing, so no snapshot was made; run the backup again");
     }
 
-    /** Adds a policy to the cluster's. The caller keeps its password, and therefore its login. */
-    void restore(Policy policy, JsonObject catalog) {
+    /**
+     * Adds what the cluster lacks of a policy, and returns a report for the operator. A password or
+     * quota that the cluster already has is newer than the snapshot, so it stays.
+     */
+    String restore(Policy policy, JsonObject catalog) {
         // Compression is allowed from level 10 on.
         if (!BackupCalls.allowsCompression(catalog)) {
             throw refused(
@@ -61,15 +72,47 @@ final class PolicyCopy {
                     "they could lock out '%s' during the restore; start a node with --tokens, and use a token that has the admin right on all topics"
                             .formatted(caller));
         }
-        List<Policy.User> others =
-                policy.users().stream().filter(user -> !user.name().equals(caller)).toList();
         try {
-            calls.apply(new Policy(policy.isEnforced(), others, policy.acls(), policy.quotas()));
+            Policy added = lacking(policy, caller);
+            calls.apply(added);
+            return describeRestored(added) + describeKept(policy, added);
         } catch (CliFailure failure) {
             throw new CliFailure(
                     failure.exitCode(),
                     "%s. No topic was restored. %s".formatted(failure.getMessage(), SKIP_ADVICE));
         }
+    }
+
+    private Policy lacking(Policy policy, String caller) {
+        var users = new HashSet<>(Set.of(caller));
+        var quotas = new HashSet<List<String>>();
+        // Reading either list needs a right that the caller may not need otherwise.
+        if (!policy.users().isEmpty()) {
+            calls.read(Policy.Part.USERS, false).users().forEach(user -> users.add(user.name()));
+        }
+        if (!policy.quotas().isEmpty()) {
+            calls.read(Policy.Part.QUOTAS, false)
+                    .quotas()
+                    .forEach(quota -> quotas.add(keyOf(quota)));
+        }
+        return new Policy(
+                policy.isEnforced(),
+                policy.users().stream().filter(user -> !users.contains(user.name())).toList(),
+                policy.acls(),
+                policy.quotas().stream().filter(quota -> !quotas.contains(keyOf(quota))).toList());
+    }
+
+    private static List<String> keyOf(Policy.Quota quota) {
+        return List.of(quota.user(), quota.name());
+    }
+
+    private static String describeKept(Policy saved, Policy added) {
+        int users = saved.users().size() - added.users().size();
+        int quotas = saved.quotas().size() - added.quotas().size();
+        return users + quotas == 0
+                ? ""
+                : " The cluster already had %s and %s of the snapshot, which were not changed."
+                        .formatted(counted(users, "user"), counted(quotas, "quota"));
     }
 
     /** No ACL applies to a token, whereas any ACL takes its resource from anonymous clients. */
@@ -106,7 +149,7 @@ final class PolicyCopy {
     }
 
     /** Tells the operator what a restore has brought back, and what is left to do. */
-    static String describeRestored(Policy policy) {
+    private static String describeRestored(Policy policy) {
         var sentences = new StringJoiner(" ").add("Restored " + rulesOf(policy) + ".");
         if (policy.isEnforced().orElse(false)) {
             sentences.add("Every node now requires a login.");
@@ -125,7 +168,7 @@ final class PolicyCopy {
                                             : ""));
         } else if (!policy.users().isEmpty()) {
             sentences.add(
-                    "Restored %s with the passwords from the time of the backup; your own login is unchanged."
+                    "Restored %s with the passwords from the time of the backup."
                             .formatted(counted(policy.users().size(), "user")));
         }
         return sentences.toString();

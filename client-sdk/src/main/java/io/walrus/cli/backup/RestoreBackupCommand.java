@@ -174,12 +174,6 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
                 root.note("Dead letters from before the restore cannot be redriven.");
             }
         }
-        if (chosen.isWholeCluster() && !skipsPolicy) {
-            restored.policy().map(PolicyCopy::describeRestored).ifPresent(root::note);
-        } else if (restored.policy().isPresent()) {
-            root.note(
-                    "The snapshot's users, ACLs and quotas were not restored, so this cluster's own rules apply to the topics.");
-        }
         CreateBackupCommand.warnOfLostSegments(root, restored);
     }
 }

@@ -32,7 +32,8 @@ import java.util.TreeSet;
 /**
  * One run of {@code walrus restore}. It loads the segments, stages the partitions, and then has the
  * cluster publish all of them at once. Every step may be repeated, so a run after an interruption
- * starts again and skips the entries that the nodes already have.
+ * starts again and skips the entries that the nodes already have. It does not store the policy
+ * again, which an operator may have changed meanwhile.
  */
 final class RestoreRun {
 
@@ -54,6 +55,9 @@ final class RestoreRun {
 
     /** The key in a reply to CATALOG. An earlier release lacks it, and otherwise it may be null. */
     private static final String RESTORING_TOPICS = "restoring_topics";
+
+    /** Ends the id of a whole restore that has left out its snapshot's policy. */
+    private static final String WITHOUT_POLICY = "/skip-access";
 
     private final BackupCalls calls;
     private final FrameLimit limit;
@@ -99,7 +103,7 @@ final class RestoreRun {
                     "snapshot %d has no topic %s; omit --snapshot to use the newest snapshot that has it"
                             .formatted(snapshot.number(), lacking.first()));
         }
-        restoreId = topics.restoreId(snapshot);
+        restoreId = idOf(snapshot, skipsPolicy, catalog);
         allowsCompression = BackupCalls.allowsCompression(catalog);
         checkTarget(catalog);
         BackupManifest selected = topics.select(snapshot);
@@ -107,8 +111,9 @@ final class RestoreRun {
             checkSpace(selected, catalog);
         }
         checkFits(new BackupCheck(directory, streams).verify(selected));
-        if (topics.isWholeCluster() && !skipsPolicy) {
-            snapshot.policy().ifPresent(policy -> new PolicyCopy(calls).restore(policy, catalog));
+        checkUnchanged(catalog);
+        if (snapshot.policy().isPresent()) {
+            streams.err().println(restorePolicy(snapshot, catalog));
         }
         List<Part> parts = begin(selected, catalog);
         try {
@@ -125,6 +130,49 @@ final class RestoreRun {
                             + ". The restore is unfinished; run the same command again to resume it, or 'walrus restore --abort' to abandon it");
         }
         return selected;
+    }
+
+    /** The id tells a resumed run whether the first one has stored the policy. */
+    private String idOf(BackupManifest snapshot, boolean skipsPolicy, JsonObject catalog) {
+        String id = topics.restoreId(snapshot);
+        String pending = pendingIn(catalog).orElse("");
+        if (!topics.isWholeCluster() || snapshot.policy().isEmpty() || pending.equals(id)) {
+            return id;
+        }
+        if (!skipsPolicy && pending.equals(id + WITHOUT_POLICY)) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "the unfinished restore began with --skip-access; add that option to resume it, or abandon it with 'walrus restore --abort'");
+        }
+        return skipsPolicy ? id + WITHOUT_POLICY : id;
+    }
+
+    /** Verifying may take hours, and a restore that was aborted meanwhile must not begin again. */
+    private void checkUnchanged(JsonObject before) {
+        Optional<String> pending = pendingIn(calls.json(new BackupCommand.Catalog(Long.MAX_VALUE)));
+        if (!pending.equals(pendingIn(before))) {
+            throw new CliFailure(
+                    ExitCode.REFUSED,
+                    "another command has begun, aborted or finished a restore meanwhile, so nothing was changed");
+        }
+    }
+
+    /** Returns a report for the operator. */
+    private String restorePolicy(BackupManifest snapshot, JsonObject catalog) {
+        if (!topics.isWholeCluster() || restoreId.endsWith(WITHOUT_POLICY)) {
+            return PolicyCopy.SKIPPED;
+        }
+        if (pendingIn(catalog).isPresent()) {
+            return PolicyCopy.RESUMED;
+        }
+        // A restore that cannot begin must leave no policy. Version 0.4.0 does not know this step.
+        Reply reply =
+                calls.ask(
+                        step("check", beginning(snapshot, catalog)), Set.of(ErrorCode.BAD_REQUEST));
+        if (reply instanceof Reply.Err err && !err.message().contains("the step must be")) {
+            throw ServerConnection.refused(err);
+        }
+        return new PolicyCopy(calls).restore(snapshot.policy().orElseThrow(), catalog);
     }
 
     /** Abandons the unfinished restore, and returns whether there was one. */
@@ -153,7 +201,7 @@ final class RestoreRun {
      * Otherwise it returns the newest that has the topics, but never skips a damaged one.
      */
     private BackupManifest choose(JsonObject catalog) throws IOException {
-        Optional<String> pending = pendingIn(catalog);
+        Optional<String> pending = pendingIn(catalog).map(id -> id.replace(WITHOUT_POLICY, ""));
         if (pending.isPresent()) {
             Optional<BackupManifest> resumed =
                     directory.newest(one -> topics.restoreId(one).equals(pending.get()));
@@ -211,8 +259,8 @@ final class RestoreRun {
         }
     }
 
-    /** Returns the partitions with the names and ids that they get in the cluster. */
-    private List<Part> begin(BackupManifest selected, JsonObject target) {
+    /** Returns the fields of the step that begins the restore. */
+    private JsonObject beginning(BackupManifest selected, JsonObject target) {
         var fields = JsonObject.of("partitions", selected.partitions().size());
         if (selected.partitions().stream().anyMatch(Part::isCompacted)) {
             checkCanRestore("compacted topics", target);
@@ -222,14 +270,19 @@ final class RestoreRun {
             checkCanRestore("transactions", target);
             fields.put("transactions", true);
         }
+        return topics.isWholeCluster()
+                ? fields.put("cluster", selected.cluster())
+                : fields.put("topics", new JsonArray(List.copyOf(topics.names().values())));
+    }
+
+    /** Returns the partitions with the names and ids that they get in the cluster. */
+    private List<Part> begin(BackupManifest selected, JsonObject target) {
+        JsonObject fields = beginning(selected, target);
         if (topics.isWholeCluster()) {
-            calls.call(step("begin", fields.put("cluster", selected.cluster())));
+            calls.call(step("begin", fields));
             return selected.partitions();
         }
-        calls.call(
-                step(
-                        "begin-topics",
-                        fields.put("topics", new JsonArray(List.copyOf(topics.names().values())))));
+        calls.call(step("begin-topics", fields));
         JsonObject catalog = calls.json(new BackupCommand.Catalog(Long.MAX_VALUE));
         if (!pendingIn(catalog).equals(Optional.of(restoreId))) {
             throw new CliFailure(

@@ -150,7 +150,10 @@ public final class NodeWiring {
         // From the timer thread, because the context of a part ends while the node stops.
         this.parts = new NodeParts(vertx, () -> scheduler.schedule(0, onUndeploy));
         this.quotas =
-                new Quotas(() -> metadata.view().access(), scheduler, clientConnections::throttled);
+                new Quotas(
+                        () -> Quotas.policyIn(metadata.view()),
+                        scheduler,
+                        clientConnections::throttled);
         this.folders = new NodeFolders(vertx, options);
         this.storeThreads = new StoreThreads(options.nodeId());
         this.security = new SecurityFiles(options, this::secure, this::peerToken);

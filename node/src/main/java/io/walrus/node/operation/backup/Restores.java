@@ -185,7 +185,14 @@ public final class Restores {
             Buffer request, JsonObject step, MetadataCommand command, int partitions) {
         if (command instanceof OperationsCommand.BeginRestore) {
             checkLimit("the backup has", partitions);
-            return begin(request, command);
+            boolean isDryRun = step.getString("step").equals("check");
+            return checkEmpty(request)
+                    .thenCompose(
+                            empty ->
+                                    isDryRun
+                                            ? requireApplied(
+                                                    metadata.view().apply(command).outcome())
+                                            : propose(command));
         }
         if (command instanceof RestoreCommand.BeginTopicRestore) {
             checkLimit(
@@ -215,7 +222,7 @@ public final class Restores {
     private MetadataCommand commandOf(JsonObject step, boolean givesUp) {
         String backupId = step.getString("backup");
         return switch (step.getString("step")) {
-            case "begin" -> {
+            case "begin", "check" -> {
                 JsonObject cluster = step.getJsonObject("cluster");
                 yield new OperationsCommand.BeginRestore(
                         backupId,
@@ -265,7 +272,7 @@ public final class Restores {
                             step.getInteger("lost_segments"));
             default ->
                     throw new IllegalArgumentException(
-                            "the step must be begin, begin-topics, stage, finish or abort");
+                            "the step must be check, begin, begin-topics, stage, finish or abort");
         };
     }
 
@@ -273,18 +280,18 @@ public final class Restores {
      * Restored topics keep their ids, and a deleted topic of this cluster may have had the same
      * name and id. So no member may have data left from it.
      */
-    private CompletionStage<Void> begin(Buffer request, MetadataCommand command) {
+    private CompletionStage<Void> checkEmpty(Buffer request) {
         return upToDate()
                 .thenCompose(
                         view -> {
                             if (view.restore().isPresent() || !view.topics().isEmpty()) {
-                                return propose(command);
+                                return CompletableFuture.completedStage(null);
                             }
                             return onAll(
                                             List.copyOf(view.nodes().keySet()),
                                             this::checkEmptyHere,
                                             node -> links.checkEmpty(node, request))
-                                    .thenCompose(empty -> propose(command));
+                                    .thenAccept(empty -> {});
                         });
     }
 

@@ -1,6 +1,7 @@
 package io.walrus.node.security.access;
 
 import io.walrus.metadata.AccessPolicy;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Throttle;
 import io.walrus.node.task.Ticker;
@@ -58,6 +59,16 @@ public final class Quotas {
         this.policy = policy;
         this.clock = clock;
         this.throttledNanos = throttledNanos;
+    }
+
+    /**
+     * Returns the policy whose quotas are in force. A cluster that is being restored as a whole has
+     * no topics, so its quotas could only slow the restore that has brought them.
+     */
+    public static AccessPolicy policyIn(ClusterMetadata view) {
+        return view.restore().filter(pending -> pending.reservation().isEmpty()).isPresent()
+                ? AccessPolicy.NONE
+                : view.access();
     }
 
     /**

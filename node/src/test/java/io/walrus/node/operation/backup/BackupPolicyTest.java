@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.Acl;
 import io.walrus.metadata.ChangeAccess;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.Policies;
 import io.walrus.node.security.access.NewToken;
+import io.walrus.node.security.access.Quotas;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +17,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,12 +50,7 @@ final class BackupPolicyTest {
                     Acl.allow("alice", Acl.Operation.READ, Acl.Resource.TOPIC, "t"),
                     Acl.allow("bob", Acl.Operation.ALL, Acl.Resource.CLUSTER, Acl.CLUSTER_NAME)
                             .denied());
-            Policies.apply(
-                    source.node(1),
-                    ChangeAccess.ofQuotas(
-                            List.of(
-                                    new ChangeAccess.Quota(
-                                            "", AccessPolicy.PRODUCE_RATE, Optional.of(1e6)))));
+            setDefaultQuota(source, Optional.of(1e6));
             policy = source.node(1).view().access();
             assertThat(source.cli("backup " + backup + asRoot).succeeded().err())
                     .contains("1 user, 2 ACLs and 1 quota", "no passwords");
@@ -90,6 +89,99 @@ final class BackupPolicyTest {
             assertThat(target.ask("FETCH t 1 0")).isEqualTo("OK 1 first");
             assertThat(target.ask("PUT t second")).startsWith("ERR FORBIDDEN");
         }
+    }
+
+    @Test
+    void resumedRestoreKeepsAnOperatorsChanges() throws IOException {
+        try (var target = withTokens(dir)) {
+            interruptRestore(target, "");
+            target.cli("user delete alice --yes" + asRoot).succeeded();
+            Policies.remove(target.node(1), policy.acls().toArray(Acl[]::new));
+            setDefaultQuota(target, Optional.empty());
+            target.cli("cluster retention --keep-age 9d --yes" + asRoot).succeeded();
+            ClusterMetadata changed = target.node(1).view();
+
+            target.cli("restore " + backup + asRoot).succeeded();
+
+            assertThat(target.node(1).view().access()).isEqualTo(changed.access());
+            assertThat(target.node(1).view().retention()).isEqualTo(changed.retention());
+        }
+    }
+
+    @Test
+    void repeatedRestoreReplacesNoPasswordOrQuota() throws IOException {
+        try (var target = withTokens(dir)) {
+            interruptRestore(target, "");
+            var catalogs = new AtomicInteger();
+            UnaryOperator<String> abortWhileVerifying =
+                    request -> {
+                        if (request.startsWith("CATALOG") && catalogs.incrementAndGet() == 2) {
+                            target.cli("restore --abort" + asRoot).succeeded();
+                        }
+                        return request;
+                    };
+            assertThat(target.cli("restore " + backup + asRoot, abortWhileVerifying).failedWith(1))
+                    .contains("aborted");
+            Policies.createUser(target.node(1), "alice", "rotated");
+            setDefaultQuota(target, Optional.of(2e6));
+            AccessPolicy changed = target.node(1).view().access();
+
+            assertThat(target.cli("restore " + backup + asRoot).succeeded().err())
+                    .contains("already had 1 user and 1 quota");
+
+            assertThat(target.node(1).view().access()).isEqualTo(changed);
+        }
+    }
+
+    @Test
+    void restoreWithoutThePolicyIsResumedOnlyAsSuch() throws IOException {
+        try (var target = withTokens(dir)) {
+            interruptRestore(target, " --skip-access --snapshot 1");
+            assertThat(target.cli("restore " + backup + asRoot).failedWith(1))
+                    .contains("began with --skip-access");
+            target.cli("restore --skip-access " + backup + asRoot).succeeded();
+            assertThat(target.node(1).view().access()).isEqualTo(AccessPolicy.NONE);
+        }
+    }
+
+    @Test
+    void restoreThatCannotBeginStoresNoPolicy() throws IOException {
+        try (var target = withTokens(dir)) {
+            String line = "restore " + backup + asRoot;
+            UnaryOperator<String> enlarge =
+                    step -> step.replace("\"partitions\":1", "\"partitions\":99999999");
+            assertThat(target.cli(line, enlarge).failedWith(1)).contains("--topics-max");
+            assertThat(target.node(1).view().access()).isEqualTo(AccessPolicy.NONE);
+
+            // An earlier release does not know the step that checks this.
+            target.cli(line, step -> step.replace("\"check\"", "\"unknown\"")).succeeded();
+        }
+    }
+
+    @Test
+    void quotasApplyOnlyAfterTheRestore() throws IOException {
+        try (var target = withTokens(dir)) {
+            interruptRestore(target, "");
+            setDefaultQuota(target, Optional.of(100.0));
+            String step = "RESTORE {\"step\":\"abort\",\"backup\":\"" + "x".repeat(300) + "\"}";
+
+            target.run("AUTH " + ROOT.token(), step, step);
+
+            assertThat(target.ask("HELLO")).doesNotContain("\"throttled\":true");
+            target.cli("restore " + backup + asRoot).succeeded();
+            assertThat(Quotas.policyIn(target.node(1).view()).quotas()).hasSize(1);
+        }
+    }
+
+    private static void interruptRestore(BackupCluster target, String options) throws IOException {
+        UnaryOperator<String> breakLoads = request -> request.startsWith("LOAD") ? "LOAD" : request;
+        assertThat(target.cli("restore " + backup + options + asRoot, breakLoads).err())
+                .contains("The restore is unfinished");
+    }
+
+    private static void setDefaultQuota(BackupCluster cluster, Optional<Double> limit) {
+        var quota = new ChangeAccess.Quota("", AccessPolicy.PRODUCE_RATE, limit);
+        Policies.apply(cluster.node(1), ChangeAccess.ofQuotas(List.of(quota)));
     }
 
     @Test
