@@ -7,11 +7,8 @@ import static io.walrus.cli.backup.BackupLocation.refused;
 
 import io.walrus.cli.backup.BackupLocation.Use;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.internal.store.AtomicFile;
-import io.walrus.internal.store.ObjectStore.Upload;
-import java.io.BufferedOutputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
@@ -30,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  * the other snapshots and replaced by a marker, which makes earlier releases refuse the directory.
  */
 final class BackupDirectory implements AutoCloseable {
-
-    private static final int WRITE_BYTES = 64 << 10;
 
     private final BackupLocation location;
 
@@ -211,31 +206,14 @@ final class BackupDirectory implements AutoCloseable {
         blocks().flush();
         int format = format();
         useFormat(format);
-        create(manifest.number(), out -> manifest.write(out, format));
+        var bytes = new ByteArrayOutputStream();
+        manifest.write(bytes, format);
+        create(manifest.number(), bytes.toByteArray());
     }
 
-    private void create(int number, AtomicFile.Contents manifest) throws IOException {
-        try (Upload upload = location.create(SNAPSHOTS.key(number))) {
-            var out = new BufferedOutputStream(streamTo(upload), WRITE_BYTES);
-            manifest.write(out);
-            out.flush();
-            upload.commit();
-        }
+    private void create(int number, byte[] manifest) throws IOException {
+        location.createManifest(SNAPSHOTS.key(number), manifest);
         snapshots.put(number, SNAPSHOTS.key(number));
-    }
-
-    private static OutputStream streamTo(Upload upload) {
-        return new OutputStream() {
-            @Override
-            public void write(int one) throws IOException {
-                upload.write(new byte[] {(byte) one});
-            }
-
-            @Override
-            public void write(byte[] bytes, int from, int length) throws IOException {
-                upload.write(Arrays.copyOfRange(bytes, from, from + length));
-            }
-        };
     }
 
     /**
@@ -259,7 +237,7 @@ final class BackupDirectory implements AutoCloseable {
             return;
         }
         if (snapshots.containsValue(MARKER)) {
-            create(snapshots.lastKey(), out -> out.write(marker));
+            create(snapshots.lastKey(), marker);
         }
         location.restrict();
         location.replace(MARKER, wanted);

@@ -8,6 +8,7 @@ import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.ObjectStore.Item;
 import io.walrus.internal.store.ObjectStore.Upload;
 import io.walrus.internal.store.ObjectStores;
+import io.walrus.internal.store.OutageRetries;
 import io.walrus.internal.store.StoreException;
 import io.walrus.internal.store.StoreException.Kind;
 import java.io.Closeable;
@@ -58,7 +59,9 @@ abstract sealed class BackupLocation implements Closeable
     static BackupLocation open(String location, CliStreams streams) {
         // An invalid location may contain a secret, so these errors do not add it.
         try {
-            return of(ObjectStores.open(location, streams.environment()), location, streams);
+            var retries = new OutageRetries(streams.err()::println);
+            ObjectStore store = ObjectStores.open(location, streams.environment(), retries);
+            return of(store, location, streams, new BucketTimer.Real(retries));
         } catch (IllegalArgumentException invalid) {
             throw new CliFailure(ExitCode.USAGE, String.valueOf(invalid.getMessage()));
         } catch (IOException failure) {
@@ -66,10 +69,11 @@ abstract sealed class BackupLocation implements Closeable
         }
     }
 
-    static BackupLocation of(ObjectStore store, String location, CliStreams streams) {
+    static BackupLocation of(
+            ObjectStore store, String location, CliStreams streams, BucketTimer timer) {
         return store instanceof DirectoryStore directory
                 ? new DirectoryLocation(directory, Path.of(location))
-                : new BucketLocation(store, location, streams);
+                : new BucketLocation(store, location, streams, timer);
     }
 
     /** Fails the command if there cannot be a backup to read. */
@@ -121,8 +125,13 @@ abstract sealed class BackupLocation implements Closeable
     }
 
     final Optional<byte[]> find(String key) throws IOException {
+        return find(store, key, Integer.MAX_VALUE);
+    }
+
+    /** Returns the start of an object, or nothing if it does not exist. */
+    static Optional<byte[]> find(ObjectStore store, String key, int bytesMax) throws IOException {
         try {
-            return Optional.of(store.read(key));
+            return Optional.of(store.read(key, 0, bytesMax));
         } catch (IOException failure) {
             if (StoreException.is(Kind.NOT_FOUND, failure)) {
                 return Optional.empty();
@@ -147,10 +156,14 @@ abstract sealed class BackupLocation implements Closeable
     }
 
     /**
-     * Starts the file that {@link #numberAfter} has numbered. A command writes one file at a time.
+     * Starts the pack that {@link #numberAfter} has numbered. A command writes one file at a time.
      */
     Upload create(String key) throws IOException {
         return store.create(key);
+    }
+
+    void createManifest(String key, byte[] bytes) throws IOException {
+        store.create(key, bytes);
     }
 
     void replace(String key, byte[] bytes) throws IOException {

@@ -1,6 +1,8 @@
 package io.walrus.cli.backup;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.CliStreams;
+import io.walrus.cli.backup.BucketLock.Intent;
 import io.walrus.cli.output.ShutdownHook;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.ObjectStore.Item;
@@ -26,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Ctrl-C releases the lock while the command's threads are still running. It therefore waits for
  * the change in flight, and refuses all later ones.
  *
- * <p>A request that timed out may take effect later. If it could damage a snapshot, the lock
- * therefore stays. That does not cover a deletion whose retry succeeded, so the name of a deleted
- * file is never used again.
+ * <p>A request that timed out may take effect later. The lock then stays, so that the next command
+ * takes it over and settles that request. That does not cover a deletion whose retry succeeded, so
+ * the name of a deleted file is never used again.
  */
 final class BucketLocation extends BackupLocation {
 
@@ -45,6 +47,7 @@ final class BucketLocation extends BackupLocation {
     private final ObjectStore store;
     private final String location;
     private final CliStreams streams;
+    private final BucketTimer timer;
     private final ShutdownHook atSignal;
 
     /** The highest retired number of each series that has been recovered. */
@@ -63,12 +66,13 @@ final class BucketLocation extends BackupLocation {
     /** The key of a failed change that may still take effect. */
     private @Nullable String unsettled;
 
-    BucketLocation(ObjectStore store, String location, CliStreams streams) {
+    BucketLocation(ObjectStore store, String location, CliStreams streams, BucketTimer timer) {
         super(store);
         this.store = store;
         this.location = location;
         this.streams = streams;
-        this.atSignal = new ShutdownHook(this::release, 0);
+        this.timer = timer;
+        this.atSignal = new ShutdownHook(this::releaseAtOnce, 0);
     }
 
     @Override
@@ -95,11 +99,54 @@ final class BucketLocation extends BackupLocation {
                             this);
             return;
         }
-        Optional<String> conflict = own.conflict();
-        if (conflict.isPresent()) {
-            throw inUse(
-                    ". The lock is %s; if that process has ended, run 'walrus snapshot unlock %s'"
-                            .formatted(conflict.get(), this));
+        timer.repeat(BucketLock.RENEWAL_SECONDS, () -> renew(own));
+        List<BucketLock> abandoned = new LockWatch(this, own, timer, streams).awaitAbandoned();
+        for (BucketLock other : abandoned) {
+            changeIfLocked(() -> other.revokeFor(own));
+        }
+        // A reader changes no file, so it leaves the revoked locks to the next backup or prune.
+        if (use != Use.READ) {
+            for (BucketLock other : abandoned) {
+                settle(other);
+                changeIfLocked(other::delete);
+            }
+            change(own::deleteRemainsOfOthers);
+        }
+    }
+
+    private static void renew(BucketLock own) {
+        try {
+            own.renew();
+        } catch (IOException outage) {
+            // If the lock is taken over meanwhile, the next change notices it.
+        }
+    }
+
+    /** Makes the last request of a revoked lock's holder harmless, however late it arrives. */
+    private void settle(BucketLock revoked) throws IOException {
+        if (revoked.isShared()) {
+            return;
+        }
+        // Without conditional writes, a late pack would replace a new one of the same number.
+        retire(PACKS, discardNext(PACKS));
+        Optional<Intent> intent = revoked.intent();
+        if (intent.isPresent()) {
+            complete(intent.get());
+        }
+    }
+
+    private void complete(Intent intent) throws IOException {
+        if (intent.isDeletion()) {
+            delete(intent.key());
+            return;
+        }
+        try {
+            changeIfLocked(() -> store.discardUploads(intent.key()));
+            createManifest(intent.key(), intent.manifest().getBytes());
+        } catch (StoreException failure) {
+            if (!StoreException.is(Kind.EXISTS, failure)) {
+                throw failure;
+            }
         }
     }
 
@@ -142,9 +189,14 @@ final class BucketLocation extends BackupLocation {
      */
     @Override
     void recover(Series series) throws IOException {
+        discardNext(series);
+    }
+
+    private int discardNext(Series series) throws IOException {
         retired.put(series, lastNumber(tombstonesOf(series)));
-        String next = series.key(numberAfter(series, lastNumber(series)));
-        changeIfLocked(() -> store.discardUploads(next));
+        int next = numberAfter(series, lastNumber(series));
+        changeIfLocked(() -> store.discardUploads(series.key(next)));
+        return next;
     }
 
     /** Keeps only the highest tombstone of the series. */
@@ -184,9 +236,7 @@ final class BucketLocation extends BackupLocation {
             @Override
             public void commit() throws IOException {
                 Change commit = () -> Objects.requireNonNull(upload).commit();
-                // A late pack is merely unused, but a late manifest may refer to pruned packs.
-                changeIfLocked(
-                        key.startsWith(PACKS.prefix()) ? commit : () -> runOrKeepLock(key, commit));
+                changeIfLocked(() -> runOrKeepLock(key, commit));
             }
 
             @Override
@@ -211,7 +261,25 @@ final class BucketLocation extends BackupLocation {
 
     @Override
     void delete(String key) throws IOException {
-        changeIfLocked(() -> runOrKeepLock(key, () -> store.delete(key)));
+        announced(new Intent(key, Buffer.buffer()), () -> store.delete(key));
+    }
+
+    @Override
+    void createManifest(String key, byte[] bytes) throws IOException {
+        announced(new Intent(key, Buffer.buffer(bytes)), () -> store.create(key, bytes));
+    }
+
+    /**
+     * A late deletion may hit a pack that is used again, and a late manifest may lack its packs.
+     */
+    private void announced(Intent intent, Change change) throws IOException {
+        change(
+                () -> {
+                    if (lock != null) {
+                        lock.announce(intent);
+                    }
+                    changeIfLocked(() -> runOrKeepLock(intent.key(), change));
+                });
     }
 
     private void runOrKeepLock(String key, Change change) throws IOException {
@@ -225,12 +293,12 @@ final class BucketLocation extends BackupLocation {
         }
     }
 
-    /** An operator may have taken a paused command for a dead one. */
+    /** An operator or another command may have taken this one for dead. */
     private void changeIfLocked(Change change) throws IOException {
         change(
                 () -> {
-                    if (lock == null || lock.describe().isEmpty()) {
-                        throw new IOException("the lock of this command was removed");
+                    if (lock == null || !lock.isHeld()) {
+                        throw new IOException("the lock of this command was removed or taken over");
                     }
                     change.run();
                 });
@@ -248,10 +316,19 @@ final class BucketLocation extends BackupLocation {
         }
     }
 
+    private void releaseAtOnce() {
+        timer.stopWaiting();
+        release();
+    }
+
     /** Ends all changes, and deletes the lock. Any thread may call it, also repeatedly. */
     void release() {
         // At the prompt, Ctrl-C interrupts the thread, which would fail the requests below.
         boolean wasInterrupted = Thread.interrupted();
+        if (wasInterrupted) {
+            timer.stopWaiting();
+        }
+        timer.stopRepeating();
         try {
             if (!changing.tryLock(RELEASE_SECONDS_MAX, TimeUnit.SECONDS)) {
                 throw new IOException("a request is still in flight");
@@ -266,10 +343,8 @@ final class BucketLocation extends BackupLocation {
             wasInterrupted |= failure instanceof InterruptedException;
             streams.err()
                     .printf(
-                            "Warning: %s may still be locked (%s). Run 'walrus snapshot unlock %s'.%n",
-                            this,
-                            Objects.requireNonNullElse(failure.getMessage(), "interrupted"),
-                            this);
+                            "Warning: %s may still be locked (%s). The next command takes the lock over.%n",
+                            this, Objects.requireNonNullElse(failure.getMessage(), "interrupted"));
         } finally {
             if (wasInterrupted) {
                 Thread.currentThread().interrupt();
@@ -288,8 +363,8 @@ final class BucketLocation extends BackupLocation {
         if (own != null && unsettled != null) {
             streams.err()
                     .printf(
-                            "Warning: %s stays locked, because the failed request for %s may still take effect. When the server has been healthy for 15 minutes, run 'walrus snapshot unlock %s %s'.%n",
-                            this, unsettled, this, own.name());
+                            "Warning: %s stays locked, because the failed request for %s may still take effect. The next command takes the lock over.%n",
+                            this, unsettled);
         } else if (own != null) {
             own.delete();
         }

@@ -1,5 +1,6 @@
 package io.walrus.cli.backup;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.ObjectStore.Item;
 import io.walrus.internal.store.StoreException;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
@@ -23,14 +25,39 @@ import java.util.regex.Pattern;
  * at least one therefore sees the other, and gives up. No key is used twice, so a command may
  * delete its object even if it does not know whether that was created.
  *
- * <p>A lock never expires, because a paused prune could then delete a newer snapshot's blocks.
+ * <p>The holder renews its lock, and another command revokes one that it does not see renewed. That
+ * holder may only be paused, or have a request in flight. It therefore {@linkplain #announce
+ * announces} each change that could damage a snapshot, and then checks its lock. Its successor
+ * revokes the lock, and then reads the announcement. Either the holder stops, or the successor
+ * makes the change for it, after which a late request has no effect. No clock affects this.
  */
 final class BucketLock {
 
     static final String PREFIX = "locks/";
+    static final int RENEWAL_SECONDS = 5;
     private static final Pattern KEY =
             Pattern.compile(PREFIX + "(read|backup|prune)-[0-9a-f-]{36}");
     private static final int HOLDER_BYTES_MAX = 512;
+
+    /** Ends the holder's line. Version 0.4.0 neither renews its locks nor heeds a revocation. */
+    private static final String RENEWABLE = ", renewable";
+
+    // These are separate objects, so that a late write cannot bring back a removed lock.
+    private static final String RENEWED = ".renewed";
+    private static final String REVOKED = ".revoked";
+    private static final String INTENT = ".intent";
+
+    /**
+     * A manifest that is about to be created, or with no bytes a file that is about to be deleted.
+     */
+    record Intent(String key, Buffer manifest) {
+        private static final Pattern FILE =
+                Pattern.compile("(packs/|snapshots/)?[0-9]{8,9}\\.(pack|jsonl|data)");
+
+        boolean isDeletion() {
+            return manifest.length() == 0;
+        }
+    }
 
     private final ObjectStore store;
     private final String key;
@@ -56,12 +83,13 @@ final class BucketLock {
 
     void create() throws IOException {
         String holder =
-                "%s on %s, process %d, since %s"
+                "%s on %s, process %d, since %s%s"
                         .formatted(
                                 System.getProperty("user.name"),
                                 hostName(),
                                 ProcessHandle.current().pid(),
-                                Instant.now().truncatedTo(ChronoUnit.SECONDS));
+                                Instant.now().truncatedTo(ChronoUnit.SECONDS),
+                                RENEWABLE);
         try {
             store.create(key, holder.getBytes(StandardCharsets.UTF_8));
         } catch (IOException failure) {
@@ -72,41 +100,102 @@ final class BucketLock {
         }
     }
 
-    /** Describes a lock that conflicts with this one, if there is any. */
-    Optional<String> conflict() throws IOException {
-        for (BucketLock other : allIn(store)) {
-            if (!other.key.equals(key) && !(isShared() && other.isShared())) {
-                Optional<String> description = other.describe();
-                if (description.isPresent()) {
-                    return description;
-                }
-            }
-        }
-        return Optional.empty();
+    List<BucketLock> conflicts() throws IOException {
+        return allIn(store).stream()
+                .filter(other -> !other.key.equals(key) && !(isShared() && other.isShared()))
+                .toList();
     }
 
     /** Names the lock and its holder, or returns nothing if it no longer exists. */
     Optional<String> describe() throws IOException {
-        try {
-            var holder = new String(store.read(key, 0, HOLDER_BYTES_MAX), StandardCharsets.UTF_8);
-            return Optional.of("%s (%s)".formatted(name(), holder.replaceAll("\\p{Cc}", "?")));
-        } catch (IOException failure) {
-            if (StoreException.is(Kind.NOT_FOUND, failure)) {
-                return Optional.empty();
-            }
-            throw failure;
+        return text(key)
+                .map(holder -> "%s (%s)".formatted(name(), holder.replaceAll("\\p{Cc}", "?")));
+    }
+
+    /** Whether the lock exists, and only an operator may remove it. */
+    boolean isPermanent() throws IOException {
+        return text(key).filter(holder -> !holder.endsWith(RENEWABLE)).isPresent();
+    }
+
+    /** A revocation is deleted after its lock, so it has to be read first. */
+    boolean isHeld() throws IOException {
+        return text(key + REVOKED).isEmpty() && exists();
+    }
+
+    boolean exists() throws IOException {
+        return text(key).isPresent();
+    }
+
+    void renew() throws IOException {
+        store.replace(key + RENEWED, UUID.randomUUID().toString().getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Returns a value that each renewal changes. */
+    String renewal() throws IOException {
+        return text(key + RENEWED).orElse("");
+    }
+
+    void revokeFor(BucketLock successor) throws IOException {
+        store.replace(key + REVOKED, successor.name().getBytes(StandardCharsets.UTF_8));
+    }
+
+    void announce(Intent intent) throws IOException {
+        store.replace(
+                key + INTENT,
+                Buffer.buffer(intent.key() + "\n").appendBuffer(intent.manifest()).getBytes());
+    }
+
+    /** Returns the last announcement, whether or not its change was made. */
+    Optional<Intent> intent() throws IOException {
+        Optional<byte[]> found = BackupLocation.find(store, key + INTENT, Integer.MAX_VALUE);
+        if (found.isEmpty()) {
+            return Optional.empty();
         }
+        Buffer bytes = Buffer.buffer(found.get());
+        String start = bytes.getString(0, Math.min(bytes.length(), HOLDER_BYTES_MAX));
+        String file = start.substring(0, Math.max(0, start.indexOf('\n')));
+        if (!Intent.FILE.matcher(file).matches()) {
+            throw new IOException(
+                    "expected the name of a file in %s; use a newer release, or remove the lock with 'walrus snapshot unlock'"
+                            .formatted(key + INTENT));
+        }
+        return Optional.of(new Intent(file, bytes.slice(file.length() + 1, bytes.length())));
     }
 
     void delete() throws IOException {
         store.delete(key);
+        try {
+            deleteRemains(key::equals);
+        } catch (IOException leftBehind) {
+            // They block nothing, and the next backup or prune deletes them.
+        }
+    }
+
+    /** Deletes what removed locks have left. The caller must hold this lock alone. */
+    void deleteRemainsOfOthers() throws IOException {
+        deleteRemains(other -> !other.equals(key));
+    }
+
+    private void deleteRemains(Predicate<String> ofLock) throws IOException {
+        List<String> keys = store.list(PREFIX).stream().map(Item::key).toList();
+        for (String one : keys) {
+            var lock = KEY.matcher(one);
+            if (lock.lookingAt() && !keys.contains(lock.group()) && ofLock.test(lock.group())) {
+                store.delete(one);
+            }
+        }
+    }
+
+    private Optional<String> text(String object) throws IOException {
+        return BackupLocation.find(store, object, HOLDER_BYTES_MAX)
+                .map(bytes -> new String(bytes, StandardCharsets.UTF_8));
     }
 
     String name() {
         return key.substring(PREFIX.length());
     }
 
-    private boolean isShared() {
+    boolean isShared() {
         return name().startsWith("read-");
     }
 

@@ -242,11 +242,10 @@ final class SnapshotCommand extends Subcommand.Parent {
 
     @CommandLine.Command(
             name = "unlock",
-            description =
-                    "List the locks of a backup in a bucket, or remove those of killed commands.",
+            description = "List the locks of a backup in a bucket, or remove them.",
             footer = {
                 "",
-                "Remove a lock only if its process has ended. A prune that is still running could otherwise delete the data of a new snapshot."
+                "A command takes over an abandoned lock by itself, if that is listed as renewable. Remove a lock only if its process has ended. A prune that is still running could otherwise delete the data of a new snapshot."
             })
     static final class Unlock extends Subcommand implements Runnable {
 

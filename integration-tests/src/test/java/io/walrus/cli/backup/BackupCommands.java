@@ -83,7 +83,10 @@ public final class BackupCommands {
         this(new DirectoryStore(dir));
     }
 
-    /** Any store but a {@link DirectoryStore} is treated as a bucket. */
+    /**
+     * Any store but a {@link DirectoryStore} is treated as a bucket. No command renews its lock, so
+     * each takes over that of any other.
+     */
     public BackupCommands(ObjectStore store) {
         this.store = store;
     }
@@ -152,16 +155,6 @@ public final class BackupCommands {
                 });
     }
 
-    /** Removes all locks of a bucket. */
-    public void unlock() {
-        run(
-                (location, streams) -> {
-                    var bucket = (BucketLocation) location;
-                    bucket.unlock(bucket.locks().stream().map(BucketLock::name).toList());
-                    return 0;
-                });
-    }
-
     static CliStreams streams(PrintStream err) {
         return new CliStreams(
                 InputStream.nullInputStream(),
@@ -183,7 +176,8 @@ public final class BackupCommands {
         var messages = new ByteArrayOutputStream();
         var err = new PrintStream(messages, true, StandardCharsets.UTF_8);
         int snapshot = 0;
-        try (var location = BackupLocation.of(store, store.toString(), streams(err))) {
+        try (var location =
+                BackupLocation.of(store, store.toString(), streams(err), seconds -> {})) {
             snapshot = work.run(location, streams(err));
         } catch (CliFailure failure) {
             err.println(failure.getMessage());

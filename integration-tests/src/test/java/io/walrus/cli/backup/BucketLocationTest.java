@@ -9,13 +9,17 @@ import io.walrus.cli.CliStreams;
 import io.walrus.cli.backup.BackupLocation.Use;
 import io.walrus.internal.store.ObjectStore.Upload;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
@@ -30,6 +34,7 @@ final class BucketLocationTest {
     private final Path dir;
     private final ObservedBucket bucket;
     private final CliStreams streams = BackupCommands.streams(System.err);
+    private final Map<BucketTimer, Runnable> renewals = new HashMap<>();
     private int blockCount;
 
     BucketLocationTest(@TempDir Path dir) {
@@ -51,7 +56,7 @@ final class BucketLocationTest {
                                 .hasMessageContainingAll(
                                         "is using s3://bucket/backup",
                                         "process " + ProcessHandle.current().pid(),
-                                        "snapshot unlock");
+                                        "still running");
                     }
                     second.release();
                     assertThat(first.locks()).hasSize(1);
@@ -74,6 +79,47 @@ final class BucketLocationTest {
 
             assertThatThrownBy(() -> prune.lock(Use.PRUNE))
                     .hasMessageContaining("The lock is backup-");
+        }
+    }
+
+    @Test
+    void lockThatIsNotRenewedIsTakenOverAndItsHolderStops() throws IOException {
+        for (Use use : Use.values()) {
+            try (var paused = open();
+                    var next = open()) {
+                paused.lock(Use.PRUNE);
+                renewals.clear();
+
+                next.lock(use);
+
+                assertThatIOException()
+                        .isThrownBy(() -> paused.delete("packs/00000001.pack"))
+                        .withMessageContaining("taken over");
+            }
+            assertThat(bucket.list(BucketLock.PREFIX)).isEmpty();
+        }
+    }
+
+    @Test
+    void successorSkipsTheNumberOfAPackInFlight() throws IOException {
+        try (var paused = open();
+                var next = open()) {
+            paused.lock(Use.BACKUP);
+            renewals.clear();
+
+            BackupDirectory.forWriting(next).close();
+
+            assertThat(next.numberAfter(BackupLocation.PACKS, 0)).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void lockOfAnEarlierReleaseIsNeverTakenOver() throws IOException {
+        bucket.create(
+                "locks/prune-" + UUID.randomUUID(), "ann on db1".getBytes(StandardCharsets.UTF_8));
+        try (var location = open()) {
+            assertThatThrownBy(() -> location.lock(Use.BACKUP))
+                    .hasMessageContainingAll("ann on db1", "snapshot unlock");
         }
     }
 
@@ -113,7 +159,7 @@ final class BucketLocationTest {
     }
 
     @Test
-    void lockStaysWhileAFailedDeletionOrManifestMayTakeEffect() throws IOException {
+    void lockStaysWhileAFailedChangeMayTakeEffect() throws IOException {
         bucket.before =
                 request -> {
                     if (request.matches("(commit|delete) (packs|snapshots)/.*")) {
@@ -122,8 +168,11 @@ final class BucketLocationTest {
                 };
 
         assertThat(staysLockedAfter(location -> location.delete("packs/1"))).isTrue();
-        assertThat(staysLockedAfter(location -> location.create("snapshots/1").commit())).isTrue();
-        assertThat(staysLockedAfter(location -> location.create("packs/1").commit())).isFalse();
+        assertThat(
+                        staysLockedAfter(
+                                location -> location.createManifest("snapshots/1", new byte[1])))
+                .isTrue();
+        assertThat(staysLockedAfter(location -> location.create("packs/1").commit())).isTrue();
     }
 
     private boolean staysLockedAfter(ThrowingConsumer<BucketLocation> change) throws IOException {
@@ -272,7 +321,25 @@ final class BucketLocationTest {
     }
 
     private BucketLocation open() {
-        return new BucketLocation(bucket, bucket.toString(), streams);
+        return new BucketLocation(bucket, bucket.toString(), streams, new SharedTime());
+    }
+
+    /** While one command waits, all others renew their locks. */
+    private final class SharedTime implements BucketTimer {
+        @Override
+        public void pause(int seconds) {
+            renewals.values().forEach(Runnable::run);
+        }
+
+        @Override
+        public void repeat(int seconds, Runnable task) {
+            renewals.put(this, task);
+        }
+
+        @Override
+        public void stopRepeating() {
+            renewals.remove(this);
+        }
     }
 
     private static final class LoadedSegment implements RestoreRounds.Target {

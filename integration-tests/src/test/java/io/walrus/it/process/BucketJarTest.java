@@ -143,8 +143,8 @@ class BucketJarTest {
                                 assertThat(client(node, "cluster", "health", "-o", "json").out())
                                         .contains("object_store_unusable")
                                         .doesNotContain("segments_missing", SeaweedFs.SECRET));
-        assertThat(run(node, 1, "backup %s"))
-                .contains("check the server")
+        assertThat(run(node, 1, "backup %s&timeout-seconds=1"))
+                .contains("retrying for up to 3 seconds", "check the server")
                 .doesNotContain(SeaweedFs.SECRET);
     }
 

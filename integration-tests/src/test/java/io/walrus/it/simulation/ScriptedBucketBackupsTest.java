@@ -113,17 +113,57 @@ final class ScriptedBucketBackupsTest {
                 return;
             }
             assertThat(result.messages()).as("%s", failed).doesNotContain("damaged", "missing");
-            if (staysDown
-                    || failed.get(0).startsWith("delete locks/")
-                    || result.messages().contains("stays locked")) {
-                commands.unlock();
-            }
             succeeded(commands.verify());
             succeeded(commands.prune(1));
             assertThat(files().keySet())
                     .as("%s", failed)
                     .allMatch(key -> key.matches(".*\\.(jsonl|pack|deleted)"));
         }
+    }
+
+    /** The new snapshot needs the blocks of the pack that the prune is about to delete. */
+    @Test
+    void pruneThatWakesAfterATakeoverDamagesNothing() {
+        run(
+                script -> {
+                    script.append(List.of("a"));
+                    succeeded(backUp(script));
+                    script.append(List.of("b"));
+                    refuse("commit snapshots/.*");
+                    assertThat(backUp(script).isDone()).isFalse();
+                    pauseBefore("delete packs/00000002.pack", () -> succeeded(backUp(script)));
+
+                    succeeded(commands.prune(1));
+
+                    assertThat(restored(script, 2)).containsExactly("a", "b");
+                });
+    }
+
+    @Test
+    void backupThatWakesAfterATakeoverLeavesAWholeSnapshot() {
+        run(
+                script -> {
+                    script.append(List.of("a"));
+                    succeeded(backUp(script));
+                    script.append(List.of("b"));
+                    pauseBefore(
+                            "begin snapshots/00000002.jsonl", () -> succeeded(commands.prune(1)));
+
+                    assertThat(backUp(script).messages()).contains("already exists");
+
+                    assertThat(restored(script, 2)).containsExactly("a", "b");
+                });
+    }
+
+    /** Runs another command after the first one has checked its lock. */
+    private void pauseBefore(String paused, Runnable meanwhile) {
+        inject(
+                request -> {
+                    if (request.equals(paused)) {
+                        inject(Fault.NONE);
+                        meanwhile.run();
+                    }
+                });
     }
 
     @Test
@@ -137,8 +177,6 @@ final class ScriptedBucketBackupsTest {
                     refuse("delete locks/.*");
                     assertThat(succeeded(backUp(script)).messages())
                             .contains("may still be locked");
-                    inject(Fault.NONE);
-                    assertThat(commands.prune(1).messages()).contains("The lock is backup-");
                     refuse("(?!read|list).*");
                     assertThat(backUp(script).messages())
                             .isEqualToIgnoringNewLines("access denied");
