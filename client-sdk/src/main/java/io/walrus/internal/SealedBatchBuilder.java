@@ -107,8 +107,17 @@ public final class SealedBatchBuilder {
 
     /** Ends a batch that has entries. A part that the codec does not shorten stays uncompressed. */
     public WholeBatch build(BatchCodec codec) {
-        Part side = Part.of(fields.flip(), codec);
-        Part body = Part.of(records.flip(), codec);
+        return build(codec, codec.compress(records.flip()));
+    }
+
+    /** Like {@link #build}, with {@link ZstdLibrary#compressThoroughly}. */
+    public WholeBatch buildThoroughly() {
+        return build(BatchCodec.ZSTD, ZstdLibrary.compressThoroughly(records.flip()));
+    }
+
+    private WholeBatch build(BatchCodec codec, ByteBuffer compressedRecords) {
+        Part side = Part.of(fields.flip(), codec, codec.compress(fields));
+        Part body = Part.of(records, codec, compressedRecords);
         int kafkaAt = SealedBatch.HEAD_BYTES + side.bytes().remaining();
         ByteBuffer data =
                 ByteBuffer.allocate(kafkaAt + BATCH_HEADER_BYTES + body.bytes().remaining());
@@ -137,8 +146,7 @@ public final class SealedBatchBuilder {
     }
 
     private record Part(BatchCodec codec, ByteBuffer bytes) {
-        static Part of(ByteBuffer plain, BatchCodec codec) {
-            ByteBuffer compressed = codec.compress(plain);
+        static Part of(ByteBuffer plain, BatchCodec codec, ByteBuffer compressed) {
             return compressed.remaining() < plain.remaining()
                     ? new Part(codec, compressed)
                     : new Part(BatchCodec.NONE, plain);

@@ -1,5 +1,6 @@
 package io.walrus.internal;
 
+import com.github.luben.zstd.ZstdCompressCtx;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdDecompressCtx;
 import com.github.luben.zstd.ZstdException;
@@ -23,6 +24,12 @@ public final class ZstdLibrary {
     /** On blocks of JSON, level 3 saves almost no space and takes a quarter longer. */
     private static final int LEVEL = 1;
 
+    /** The level that most producers use. */
+    private static final int THOROUGH_LEVEL = 3;
+
+    /** 4 MiB, which every decoder supports. */
+    private static final int THOROUGH_WINDOW_LOG = 22;
+
     private static final boolean IS_USABLE =
             Framing.hasClass("com.github.luben.zstd.Zstd") && survivesRoundTrip();
 
@@ -31,6 +38,14 @@ public final class ZstdLibrary {
     /** Whether the library is on the class path, and its native code works on this machine. */
     public static boolean isUsable() {
         return IS_USABLE;
+    }
+
+    /**
+     * Like {@link BatchCodec#compress} for zstd, but takes the time to find repetitions that are
+     * megabytes apart. The buffer must have an array.
+     */
+    public static ByteBuffer compressThoroughly(ByteBuffer plain) {
+        return IS_USABLE ? Calls.compressThoroughly(plain) : BatchCodec.ZSTD.compress(plain);
     }
 
     private static boolean survivesRoundTrip() {
@@ -70,6 +85,23 @@ public final class ZstdLibrary {
                             plain.remaining(),
                             LEVEL);
             return ByteBuffer.wrap(out, 0, (int) length);
+        }
+
+        @SuppressWarnings("ByteBufferBackingArray") // startOf adds the offset of the array.
+        static ByteBuffer compressThoroughly(ByteBuffer plain) {
+            var out = new byte[Math.toIntExact(Zstd.compressBound(plain.remaining()))];
+            try (var context = new ZstdCompressCtx()) {
+                context.setLevel(THOROUGH_LEVEL).setLong(THOROUGH_WINDOW_LOG);
+                int length =
+                        context.compressByteArray(
+                                out,
+                                0,
+                                out.length,
+                                plain.array(),
+                                Framing.startOf(plain),
+                                plain.remaining());
+                return ByteBuffer.wrap(out, 0, length);
+            }
         }
 
         public static int decompress(

@@ -1,5 +1,7 @@
 package io.walrus.node.segment.compaction;
 
+import java.util.Map;
+import io.walrus.report.Usage;
 import static io.walrus.node.segment.compaction.SegmentScanner.DONE;
 
 import io.walrus.metadata.ClusterMetadata;
@@ -65,6 +67,7 @@ final class CompactionPass {
     private volatile long readBytes;
     private volatile long removedRecords;
     private volatile boolean isStopped;
+    private Map<Integer, Usage.Size> inputUsage = Map.of();
     private int inputCount;
     private int outputCount;
 
@@ -117,8 +120,10 @@ final class CompactionPass {
 
     private CompletionStage<Void> compactOrAbandon() {
         return DONE.thenRun(this::requireSameLosses)
+                .thenCompose(checked -> node.survey().usageOf(plan.facts().topic(), node.self()))
+                .thenAccept(usage -> inputUsage = usage.segments())
                 .thenCompose(
-                        checked ->
+                        measured ->
                                 plan.isMergeOnly()
                                         ? mergeOld()
                                         : scanner.forEach(stretches(), this::compact))
@@ -230,10 +235,18 @@ final class CompactionPass {
                         || TopicSettings.isCompressionEnabled(plan.facts().topic().settings());
         PackedWriter packed = node.store().packed().writer(output, count, compresses);
         var writer = new RunWriter(inputs, obsolete, packed);
-        return scanner.forEach(inputs, input -> scanner.scan(input, writer.survivorsOf(input)))
+        return scanner.forEach(inputs, input -> copy(input, writer))
                 .thenCompose(copied -> node.store().onWorker(packed::finish))
                 .exceptionallyCompose(failure -> failAfter(abort(packed), failure))
                 .thenCompose(size -> publish(inputs, output, compacted(writer), size));
+    }
+
+    private CompletionStage<Void> copy(SegmentMetadata input, RunWriter writer) {
+        long storedBytes = inputUsage.getOrDefault(input.number(), Usage.Size.NONE).storedBytes();
+        double share = (double) storedBytes / Math.max(1, plan.facts().size(input).bytes());
+        var stored = new StoredSegment(topic, input.number(), input.generation());
+        return scanner.scan(
+                input, writer.survivorsOf(input, share, node.store().packed().find(stored)));
     }
 
     /** The original stays until the output is published, so a rewrite could fill the disk. */

@@ -1,5 +1,7 @@
 package io.walrus.node.segment.compaction;
 
+import org.jspecify.annotations.Nullable;
+import io.walrus.node.storage.packed.PackedSegment;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.storage.packed.PackedWriter;
@@ -14,6 +16,8 @@ import java.util.function.LongUnaryOperator;
 /**
  * Copies the survivors of a run of segments into one packed segment. A reader's thread must not
  * block, so each step collects them in a buffer first. One step uses this class at a time.
+ *
+ * <p>Each part starts a new block, so that a damaged block affects only one original segment.
  */
 final class RunWriter {
 
@@ -39,9 +43,16 @@ final class RunWriter {
         this.baseOffset = inputs.get(0).baseOffset().orElseThrow();
     }
 
-    /** Returns the batch for the next input. */
-    SegmentScanner.Batch survivorsOf(SegmentMetadata input) {
-        return new Survivors(input);
+    /**
+     * Returns the batch for the next input. It may block.
+     *
+     * @param storedShare see {@link PackedWriter#beginInput}
+     * @param blocks this node's copy of the input, if it has a packed one
+     */
+    SegmentScanner.Batch survivorsOf(
+            SegmentMetadata input, double storedShare, @Nullable PackedSegment blocks) {
+        writer.beginInput(storedShare);
+        return new Survivors(input, blocks);
     }
 
     /**
@@ -81,10 +92,13 @@ final class RunWriter {
         private final LongUnaryOperator nextSurvivor;
         private final long shift;
         private final List<Compacted.Part> parts;
+        private final @Nullable PackedSegment blocks;
         private int nextPart;
+        private long lastOffset;
         private long needed = -1;
 
-        Survivors(SegmentMetadata input) {
+        Survivors(SegmentMetadata input, @Nullable PackedSegment blocks) {
+            this.blocks = blocks;
 
             this.nextSurvivor = obsolete.nextSurvivorIn(input);
             this.shift = shiftOf(input);
@@ -104,7 +118,6 @@ final class RunWriter {
             if (nextNeeded(index) != index) {
                 return;
             }
-            notePartOf(offset);
             records++;
             tombstones +=
                     SegmentScanner.isTombstone(SegmentScanner.flagsOf(offset, stored)) ? 1 : 0;
@@ -123,6 +136,7 @@ final class RunWriter {
                 long offset = buffer.limit(end).position(at).getLong();
                 long appendedMillis = buffer.getLong();
                 at += PREFIX_BYTES + buffer.getInt();
+                enterPartOf(offset - shift);
                 writer.add(offset, appendedMillis, buffer.limit(at));
                 afterEntry.run();
             }
@@ -130,14 +144,19 @@ final class RunWriter {
             return end;
         }
 
-        private void notePartOf(long offset) {
+        private void enterPartOf(long offset) {
             int before = nextPart;
             while (nextPart < parts.size() && parts.get(nextPart).start() <= offset) {
                 nextPart++;
             }
             if (nextPart > before) {
                 usedParts.add(shift + parts.get(nextPart - 1).start());
+                // Parts that were already compressed together would grow if they were separated.
+                if (before > 0 && (blocks == null || !blocks.sharesBlock(lastOffset, offset))) {
+                    writer.writeBlock();
+                }
             }
+            lastOffset = offset;
         }
 
         private void makeRoom(int bytes) {

@@ -155,6 +155,9 @@ public final class RestoredSegments {
             }
             PackedWriter current =
                     writer == null ? segments.packed().writer(segment, total, compresses) : writer;
+            if (writer == null) {
+                current.beginInput(1);
+            }
             writer = current;
             try {
                 long at = offset;

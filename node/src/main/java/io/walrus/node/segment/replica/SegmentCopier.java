@@ -177,18 +177,34 @@ final class SegmentCopier {
                                 mayReplace
                                         ? keepIfWhole(segment, has, count, pace)
                                         : keep(segment, has, count, from))
-                .thenCompose(
-                        has ->
-                                has == 0 && pieces.mayBePacked(segment, count, from)
-                                        ? tryBlocks(segment, copy, from, pace)
-                                        : CompletableFuture.completedStage(has))
+                .thenCompose(has -> preferBlocks(segment, copy, has, from, pace))
                 .thenCompose(has -> fetch(segment, copy, has, from, pace))
                 .thenCompose(fetched -> store.replicas().seal(segment, count));
     }
 
     /**
+     * A packed replica sends its entries uncompressed, so its blocks are worth more than the
+     * entries that are already here.
+     */
+    private CompletionStage<Long> preferBlocks(
+            StoredSegment segment, Copying copy, long has, int from, Pace pace) {
+        CompletionStage<Long> here = CompletableFuture.completedStage(has);
+        for (int source : sources(segment, from)) {
+            here =
+                    here.thenCompose(
+                            entries ->
+                                    entries < copy.count()
+                                                    && pieces.mayBePacked(
+                                                            segment, copy.count(), source)
+                                            ? tryBlocks(segment, copy, source, pace)
+                                            : CompletableFuture.completedStage(entries));
+        }
+        return here;
+    }
+
+    /**
      * Completes with the number of entries that are here afterwards. Each replica packs generation
-     * 0 in its own way, so all blocks come from one node. If that fails, the copy continues with
+     * 0 in its own way, so all blocks come from one node. If all fail, the copy continues with
      * entries, which any replica can supply.
      */
     private CompletionStage<Long> tryBlocks(

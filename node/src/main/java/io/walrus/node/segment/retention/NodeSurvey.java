@@ -1,5 +1,8 @@
 package io.walrus.node.segment.retention;
 
+import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.report.Usage;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
@@ -103,6 +106,11 @@ public final class NodeSurvey {
     /** Returns the last known disk usage of each member. Earlier releases report none. */
     public Map<Integer, DiskUsage> disks() {
         return Map.copyOf(disks);
+    }
+
+    /** Asks the holders of a partition's segments how much of their disks each one takes. */
+    public CompletionStage<Usage> usageOf(TopicMetadata topic, LeaseHolder here) {
+        return new TopicSizes(here, metadata, store, peers).usage(topic);
     }
 
     /** Whether a majority has answered, so that a wrong clock on this node would be noticed. */

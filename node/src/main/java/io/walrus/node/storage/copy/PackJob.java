@@ -121,6 +121,8 @@ public final class PackJob implements SegmentJob {
             logicalBytes = occupiedBytes + replicas.savings().of(segment);
             memory.resize((long) BLOCK_COPIES * options.blockBytes());
             writer = packed.writer(segment, count);
+            // This job keeps the original instead if ordinary blocks take more room.
+            writer.beginInput(1);
             summary = writer.storesSummary() ? replicas.producers().draft(segment, count) : null;
         }
     }

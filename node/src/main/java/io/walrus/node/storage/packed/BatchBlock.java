@@ -90,10 +90,11 @@ final class BatchBlock {
     }
 
     /** See {@link SealedBatchBuilder} for the records that need an opaque batch. */
-    static StoredBlock encode(PackedBlock block, BlockCodec codec, boolean isOpaque) {
+    static StoredBlock encode(
+            PackedBlock block, BlockCodec codec, boolean isThorough, boolean isOpaque) {
         var encoder = new Encoder(block, isOpaque);
         block.visit(0, encoder);
-        return encoder.finish(codec);
+        return encoder.finish(codec, isThorough);
     }
 
     long firstOffset() {
@@ -263,7 +264,7 @@ final class BatchBlock {
             records.add((int) (offset - batchOffset), millis, isRecord, entry, entry.position());
         }
 
-        StoredBlock finish(BlockCodec codec) {
+        StoredBlock finish(BlockCodec codec, boolean isThorough) {
             Buffer outline = Buffer.buffer();
             VarBytes.append(outline, block.offset(0));
             VarBytes.append(outline, block.count());
@@ -276,8 +277,12 @@ final class BatchBlock {
                 VarBytes.append(outline, transaction - last);
                 last = transaction;
             }
-            ByteBuffer batch =
-                    hasBatch ? records.build(codec.batchCodec).encode(0) : ByteBuffer.allocate(0);
+            ByteBuffer batch = ByteBuffer.allocate(0);
+            if (hasBatch) {
+                batch =
+                        (isThorough ? records.buildThoroughly() : records.build(codec.batchCodec))
+                                .encode(0);
+            }
             return StoredBlock.of(
                     StoredBlock.ENTRIES,
                     codec,

@@ -1,5 +1,8 @@
 package io.walrus.node.storage.packed;
 
+import io.walrus.internal.BatchCodec;
+import io.walrus.internal.WholeBatch;
+import io.walrus.node.storage.engine.BatchVisitor;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
@@ -42,6 +45,9 @@ public final class ObjectEncoder {
     /** The disk space of the local copy, as a share of its uncompressed size. */
     private final double storedShare;
 
+    /** A segment without a recorded size counts as uncompressed until its first batch. */
+    private boolean assumesPlainInput;
+
     private long nextBlock;
     private long nextOffset;
     private long entryBytes;
@@ -66,8 +72,12 @@ public final class ObjectEncoder {
         this.summary = summary;
         this.hasTransactions =
                 summary.filter(all -> all.transactions().prefix(number, 0).count() > 0).isPresent();
+        PackedSegment blocks = packed.find(segment);
+        long plainBytes =
+                row.size().isEmpty() && blocks != null ? blocks.size().bytes() : logicalBytes();
         this.storedShare =
-                Math.min(1, (double) packed.storedBytes(segment) / Math.max(1, logicalBytes()));
+                Math.min(1, (double) packed.storedBytes(segment) / Math.max(1, plainBytes));
+        this.assumesPlainInput = plainBytes == 0;
         this.writer =
                 hasUsableBlocks()
                         ? null
@@ -76,6 +86,9 @@ public final class ObjectEncoder {
                                 segment,
                                 count,
                                 TopicSettings.isCompressionEnabled(topic.settings()));
+        if (writer != null) {
+            writer.beginInput(storedShare);
+        }
     }
 
     /** Does the next step, and returns roughly how many bytes of the disk it has read. */
@@ -150,12 +163,24 @@ public final class ObjectEncoder {
         long from = nextOffset;
         int blocks = out.blockCount();
         entryBytes = 0;
-        long resume =
-                log.visit(
-                        segment,
-                        from,
-                        (offset, millis, stored) ->
-                                add(out, offset, millis, stored) && out.blockCount() == blocks);
+        var visitor =
+                new BatchVisitor() {
+                    @Override
+                    public boolean visit(long offset, long millis, ByteBuffer stored) {
+                        return add(out, offset, millis, stored) && out.blockCount() == blocks;
+                    }
+
+                    @Override
+                    public Choice visitBatch(
+                            long offset, long millis, long[] transactions, WholeBatch batch) {
+                        if (assumesPlainInput && batch.codec() != BatchCodec.NONE) {
+                            assumesPlainInput = false;
+                            out.beginInput(0);
+                        }
+                        return Choice.EXPAND;
+                    }
+                };
+        long resume = log.visit(segment, from, visitor);
         if (segment.generation() > 0) {
             nextOffset = resume;
         }

@@ -1,5 +1,6 @@
 package io.walrus.node.storage.packed;
 
+import java.util.ArrayList;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.VarBytes;
@@ -130,6 +131,32 @@ public final class PackedBlock implements BlockCache.Cached {
         offsets[count] = offset;
         appendedMillis[count] = millis;
         starts[++count] = end;
+    }
+
+    /** Copies the entries with the indexes {@code [from, end)}. */
+    PackedBlock copyOf(int from, int end) {
+        var copy = new PackedBlock(end - from, starts[end] - starts[from]);
+        for (int i = from; i < end; i++) {
+            copy.add(
+                    offsets[i],
+                    appendedMillis[i],
+                    ByteBuffer.wrap(entries, starts[i], starts[i + 1] - starts[i]));
+        }
+        return copy;
+    }
+
+    /** Returns the entries in blocks of about this much memory. A larger entry stays alone. */
+    List<PackedBlock> divided(int blockBytes) {
+        var blocks = new ArrayList<PackedBlock>();
+        int from = 0;
+        for (int i = 1; i < count; i++) {
+            if (starts[i + 1] - starts[from] + (i - from) * ENTRY_OVERHEAD_BYTES > blockBytes) {
+                blocks.add(copyOf(from, i));
+                from = i;
+            }
+        }
+        blocks.add(from == 0 ? this : copyOf(from, count));
+        return blocks;
     }
 
     /** Empties a block that no reader has seen. */

@@ -85,6 +85,10 @@ final class PackedIndex implements DescriptionCache.Item {
         return format == 1 ? 2 : 3;
     }
 
+    static long logicalBytesOf(PackedBlock block) {
+        return block.entryBytes() + (long) LENGTH_BYTES * block.count();
+    }
+
     void add(PackedBlock block) {
         startRow(block.offset(0));
         block.visit(

@@ -190,6 +190,12 @@ public final class PackedSegment {
         return entries;
     }
 
+    /** Whether the entries at two offsets are in the same block. */
+    public boolean sharesBlock(long offset, long other) {
+        PackedIndex index = index();
+        return index.blockOf(offset) == index.blockOf(other);
+    }
+
     /** Whether a read of this many entries needs only one cached block. Does not block. */
     public boolean isDecoded(long offset, long entries) {
         PackedIndex index = cachedIndex();

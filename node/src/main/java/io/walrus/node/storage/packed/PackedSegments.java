@@ -231,19 +231,19 @@ public final class PackedSegments {
     /**
      * Like the method above.
      *
-     * @param compresses false leaves the blocks uncompressed. Format 1 ignores it
+     * @param compresses false leaves the blocks uncompressed, unless their input was compressed.
+     *     Format 1 ignores it
      */
     public PackedWriter writer(StoredSegment segment, long count, boolean compresses) {
         BlockCodec written =
-                featureLevel.getAsInt() >= FeatureLevel.SAFEGUARDS
-                        ? codec.inFormat2(compresses)
-                        : codec;
+                featureLevel.getAsInt() >= FeatureLevel.SAFEGUARDS ? codec.inFormat2(true) : codec;
         var writer =
                 new PackedWriter(
                         new PackedWriter.LogSink(this, wal, segment),
                         segment,
                         count,
                         written,
+                        compresses,
                         blockBytes,
                         new TimeSlice(scheduler));
         PackedWriter earlier = writers.put(segment, writer);
@@ -279,7 +279,8 @@ public final class PackedSegments {
                 sink,
                 segment,
                 count,
-                codec.inFormat2(compresses),
+                codec.inFormat2(true),
+                compresses,
                 blockBytes,
                 new TimeSlice(scheduler));
     }

@@ -1,5 +1,7 @@
 package io.walrus.node.storage.packed;
 
+import io.walrus.internal.BatchCodec;
+import java.util.List;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.SegmentStreams;
@@ -14,7 +16,12 @@ import java.util.zip.CRC32C;
 
 /**
  * Writes a segment in the packed form. Nothing can be read before {@link #finish}, and a restart
- * deletes what was not finished. The same entries always give the same blocks.
+ * deletes what was not finished. The same calls always give the same blocks.
+ *
+ * <p>The output must not take much more room than the input. Entries that would exceed {@link
+ * #GROWTH_MAX} are therefore compressed even if compression is off. If that is not enough, those
+ * with one append time share a large block, because their producer may have compressed them
+ * together.
  *
  * <p>The methods block, and belong on a storage worker. After any failure, call {@link #abort}. A
  * deletion of the segment or its topic aborts the writer too. The lock keeps such a deletion apart
@@ -80,16 +87,31 @@ public final class PackedWriter {
         }
     }
 
+    /** The factor by which entries may grow before the writer tries a more costly form. */
+    private static final double GROWTH_MAX = 4.0 / 3;
+
+    /** The memory of a block whose entries were all appended together. */
+    private static final int BATCH_BYTES_MAX = 4 << 20;
+
+    private record Encoded(PackedBlock entries, StoredBlock stored) {}
+
     private final Sink sink;
     private final StoredSegment segment;
     private final long count;
     private final BlockCodec codec;
+    private final BlockCodec compressingCodec;
     private final int blockBytes;
     private final TimeSlice slice;
     private final PackedIndex index = new PackedIndex();
     private final CRC32C checksum = new CRC32C();
 
     private PackedBlock block;
+
+    /** The index in the block from which all entries have the same append time. */
+    private int batchStart;
+
+    private double inputShare;
+
     private Optional<SegmentSummary> summary = Optional.empty();
     private long logicalBytes;
     private long nextOffset;
@@ -101,15 +123,30 @@ public final class PackedWriter {
             StoredSegment segment,
             long count,
             BlockCodec codec,
+            boolean compresses,
             int blockBytes,
             TimeSlice slice) {
         this.slice = slice;
         this.sink = sink;
         this.segment = segment;
         this.count = count;
-        this.codec = codec;
+        this.codec = codec.format == 1 ? codec : codec.inFormat2(compresses);
+        this.compressingCodec = codec;
+        this.inputShare = compresses ? 0 : 1;
         this.blockBytes = blockBytes;
         this.block = new PackedBlock(0, blockBytes);
+    }
+
+    /**
+     * Ends the block, and describes the input of the following entries. Without this call, a writer
+     * that compresses assumes the smallest possible input, and any other an uncompressed one.
+     *
+     * @param storedShare the disk space of the input as a share of its uncompressed size, or 0 if
+     *     that is unknown. With 1, all blocks have the configured size and codec
+     */
+    public void beginInput(double storedShare) {
+        writeBlock();
+        inputShare = storedShare;
     }
 
     /**
@@ -124,12 +161,36 @@ public final class PackedWriter {
                             .formatted(nextOffset, count, segment, offset));
         }
         // A Kafka batch spans fewer than 2^31 offsets.
-        if (block.memoryBytes() + stored.remaining() > blockBytes
-                || (block.count() > 0 && offset - block.offset(0) >= Integer.MAX_VALUE)) {
+        if (block.count() > 0 && offset - block.offset(0) >= Integer.MAX_VALUE) {
             writeBlock();
+        }
+        if (mayGrow() && block.count() > 0 && block.appendedMillis(batchStart) == appendedMillis) {
+            makeRoomInBatch(stored.remaining());
+        } else {
+            if (block.memoryBytes() + stored.remaining() > blockBytes) {
+                writeBlock();
+            }
+            batchStart = block.count();
         }
         block.add(offset, appendedMillis, stored);
         nextOffset = offset + 1;
+    }
+
+    /** Format 1 is written only while the cluster stores no compressed batches. */
+    private boolean mayGrow() {
+        return codec.format > 1 && inputShare * GROWTH_MAX < 1;
+    }
+
+    /** A full block ends before the current batch, instead of within it. */
+    private void makeRoomInBatch(int bytes) {
+        if (batchStart > 0 && block.memoryBytes() + bytes > blockBytes) {
+            writeEntries(block.copyOf(0, batchStart));
+            block = block.copyOf(batchStart, block.count());
+            batchStart = 0;
+        }
+        if (block.memoryBytes() + bytes > BATCH_BYTES_MAX) {
+            writeBlock();
+        }
     }
 
     /** Whether the format has a place for the summary. */
@@ -195,11 +256,8 @@ public final class PackedWriter {
         if (block.count() == 0) {
             return;
         }
-        slice.yieldIfOver();
-        StoredBlock stored = encodeBlock();
-        slice.yieldIfOver();
-        write(stored);
-        index.add(block);
+        writeEntries(block);
+        batchStart = 0;
         if (block.entryBytes() > blockBytes) {
             block = new PackedBlock(0, blockBytes);
         } else {
@@ -207,26 +265,63 @@ public final class PackedWriter {
         }
     }
 
-    private StoredBlock encodeBlock() {
-        if (codec.format == 1) {
-            return verified(block.encode(codec));
+    private void writeEntries(PackedBlock entries) {
+        for (Encoded one : encodeWithinInput(entries)) {
+            slice.yieldIfOver();
+            write(one.stored());
+            index.add(one.entries());
+        }
+    }
+
+    private List<Encoded> encodeWithinInput(PackedBlock entries) {
+        double allowedBytes =
+                mayGrow()
+                        ? GROWTH_MAX * inputShare * PackedIndex.logicalBytesOf(entries)
+                        : Double.MAX_VALUE;
+        List<PackedBlock> blocks = entries.divided(blockBytes);
+        List<Encoded> encoded = encodeEach(blocks, codec);
+        if (bytesOf(encoded) > allowedBytes && codec != compressingCodec) {
+            encoded = encodeEach(blocks, compressingCodec);
+        }
+        if (bytesOf(encoded) > allowedBytes
+                && entries.entryBytes() > blockBytes
+                && BatchCodec.ZSTD.canCompress()) {
+            // A large block slows down the reads of single entries, so it has to save much.
+            List<Encoded> whole = List.of(encode(entries, compressingCodec, true));
+            return GROWTH_MAX * bytesOf(whole) < bytesOf(encoded) ? whole : encoded;
+        }
+        return encoded;
+    }
+
+    private static int bytesOf(List<Encoded> blocks) {
+        return blocks.stream().mapToInt(one -> one.stored().bytes().length).sum();
+    }
+
+    private List<Encoded> encodeEach(List<PackedBlock> blocks, BlockCodec chosen) {
+        return blocks.stream().map(entries -> encode(entries, chosen, false)).toList();
+    }
+
+    private Encoded encode(PackedBlock entries, BlockCodec chosen, boolean isThorough) {
+        slice.yieldIfOver();
+        if (chosen.format == 1) {
+            return verified(entries, entries.encode(chosen));
         }
         try {
-            return verified(BatchBlock.encode(block, codec, false));
+            return verified(entries, BatchBlock.encode(entries, chosen, isThorough, false));
         } catch (IllegalArgumentException | IllegalStateException | WalException lossy) {
             // Kafka's encoding cannot reproduce every record, such as one with a padded length.
-            return verified(BatchBlock.encode(block, codec, true));
+            return verified(entries, BatchBlock.encode(entries, chosen, isThorough, true));
         }
     }
 
     /** The original is deleted later, so a fault of the codec or the memory must show now. */
-    private StoredBlock verified(StoredBlock stored) {
+    private Encoded verified(PackedBlock entries, StoredBlock stored) {
         slice.yieldIfOver();
-        if (!PackedBlock.decode(stored).hasSameEntries(block)) {
+        if (!PackedBlock.decode(stored).hasSameEntries(entries)) {
             throw new IllegalStateException(
                     "a block of %s differs from its entries after compression".formatted(segment));
         }
-        return stored;
+        return new Encoded(entries, stored);
     }
 
     private StoredBlock placed(StoredBlock stored) {

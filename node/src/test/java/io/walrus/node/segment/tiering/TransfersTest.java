@@ -278,9 +278,14 @@ final class TransfersTest {
     }
 
     private static List<ByteBuffer> noise(int count, int length) {
-        var bytes = new byte[length];
-        new Random(1).nextBytes(bytes);
-        bytes[0] = 0;
-        return Stream.generate(() -> ByteBuffer.wrap(bytes)).limit(count).toList();
+        var random = new Random(1);
+        return Stream.generate(
+                        () -> {
+                            var bytes = new byte[length];
+                            random.nextBytes(bytes);
+                            return ByteBuffer.wrap(bytes).put(0, (byte) 0);
+                        })
+                .limit(count)
+                .toList();
     }
 }
