@@ -854,6 +854,23 @@ public sealed interface Command extends Request {
         }
     }
 
+    /**
+     * Gives the cluster a new name in its object store, which separates it from its copies.
+     *
+     * @param adopts whether it also deletes the earlier objects when they expire
+     */
+    record ClaimStore(boolean adopts) implements Command {}
+
+    /** Asks whether a node can read an object of at least this size. Only nodes may send it. */
+    record HasObject(String key, long bytes) implements Command {
+        public HasObject {
+            if (!key.matches("[!-~]{1,400}") || bytes < 1) {
+                throw new IllegalArgumentException(
+                        "expected a key of 1 to 400 visible ASCII characters, and a size of at least 1");
+            }
+        }
+    }
+
     /** Returns a page of the cluster's users, ACLs or quotas as JSON. */
     record ListPolicy(String json) implements Command {
         @Override

@@ -145,6 +145,10 @@ public enum HealthCode {
             Severity.RISK,
             "Node {node} cannot use the object store",
             "New segments stay on the nodes, and reads of offloaded history may fail; run 'walrus doctor' with that node's settings"),
+    OBJECT_STORE_DISPUTED(
+            Severity.RISK,
+            "Node {node} has found that another cluster uses the same objects in the object store",
+            "Run 'walrus store claim' on the cluster that is the copy; if the other cluster no longer exists, run 'walrus store claim --adopt-objects' on this one"),
     OTHER(
             Severity.RISK,
             "Node {node} reports a problem that this release does not know",

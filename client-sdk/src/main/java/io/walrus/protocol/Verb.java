@@ -537,7 +537,25 @@ public enum Verb {
     KSTORE(KafkaVerbs.KSTORE),
     POLICY(PolicyVerbs.POLICY),
     POLSET(PolicyVerbs.POLSET),
-    POLCHECK(PolicyVerbs.POLCHECK);
+    POLCHECK(PolicyVerbs.POLCHECK),
+    CLAIM(
+            Command.ClaimStore.class,
+            Effect.ONCE,
+            Group.CHANGE,
+            Access.ADMIN_ON_ALL,
+            ReplyForm.OK,
+            "CLAIM <objects>",
+            in -> new Command.ClaimStore(in.either("adopt", "leave")),
+            (claim, out) -> out.word(claim.adopts() ? "adopt" : "leave")),
+    HASOBJ(
+            Command.HasObject.class,
+            Effect.NONE,
+            Group.READ_ONLY,
+            Access.NODES,
+            ReplyForm.OK,
+            "HASOBJ <key> <bytes>",
+            in -> new Command.HasObject(in.text(), in.number()),
+            (asked, out) -> out.word(asked.key()).number(asked.bytes()));
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -248,6 +248,8 @@ class RoundTripTest {
                         .as(SetAsideRequest.ReadSetAside::new),
                 Combinators.combine(topic, segment, offset).as(SetAsideRequest.DeleteSetAside::new),
                 small.map(Command.Upgrade::new),
+                Arbitraries.of(true, false).map(Command.ClaimStore::new),
+                Arbitraries.just(new Command.HasObject("owner/1/0/1-1-ab", 7)),
                 Arbitraries.just(new Command.ListPolicy("{\"a\": \"ö\"}")),
                 Arbitraries.just(new Command.SetPolicy("{\"a\": \"ö\"}")),
                 Arbitraries.just(new Command.CheckPolicy("{\"a\": \"ö\"}")),

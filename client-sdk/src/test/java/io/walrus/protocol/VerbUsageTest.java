@@ -40,6 +40,7 @@ class VerbUsageTest {
             case "outcome" -> Wire.latin("commit");
             case "by" -> Wire.latin("id");
             case "how" -> Wire.latin("safe");
+            case "objects" -> Wire.latin("adopt");
             case "what" -> Wire.latin("start");
             case "rule" -> Wire.latin("at-least-once");
             case "settings" -> Wire.latin("segment.ms=3");

@@ -143,11 +143,14 @@ final class NodeCommands {
     }
 
     static Transition retire(ClusterMetadata state, RetireNode command) {
+        // Earlier releases trusted any upload, and their commands must keep their outcomes.
+        boolean trustsUploads = state.featureLevel() < FeatureLevel.OWNERSHIP;
         Optional<SegmentId> held =
                 segmentThat(
                         state,
                         segment ->
                                 segment.state() == SegmentState.SEALED
+                                        && !(trustsUploads && segment.isUploaded())
                                         && segment.isOnlyAt(
                                                 command.nodeId(), command.storeId(), state));
         return state.node(command.nodeId()).isPresent() && held.isPresent()

@@ -548,11 +548,13 @@ public record SegmentMetadata(
                 && replicas.stream().allMatch(replica -> replica == nodeId);
     }
 
-    /** Returns whether the given store may hold acknowledged entries that no other member has. */
+    /**
+     * Returns whether the given store may hold acknowledged entries that no other member has. An
+     * object does not count before it has been checked for offloading.
+     */
     boolean isOnlyAt(int nodeId, String storeId, ClusterMetadata view) {
         return isAt(nodeId, storeId)
                 && !hasNoEntries()
-                && !isUploaded()
                 && !isWholeAt(holders(view).stream().filter(holder -> holder != nodeId).toList());
     }
 

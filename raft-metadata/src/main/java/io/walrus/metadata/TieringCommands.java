@@ -221,9 +221,12 @@ final class TieringCommands {
         return next;
     }
 
+    /** From {@link FeatureLevel#OWNERSHIP} on, a node does this after it has checked the object. */
     private static SegmentMetadata offloadedIfUnheld(
             ClusterMetadata state, SegmentMetadata segment) {
-        return segment.isUploaded() && segment.holders(state).isEmpty()
+        return state.featureLevel() < FeatureLevel.OWNERSHIP
+                        && segment.isUploaded()
+                        && segment.holders(state).isEmpty()
                 ? segment.withoutReplicas()
                 : segment;
     }

@@ -57,6 +57,20 @@ final class StoreClaimsTest {
     }
 
     @Test
+    void uncheckedUploadDoesNotReplaceTheLastReplica() {
+        state.apply(state.roll("a", 2));
+        state.apply(state.begin(FIRST, "o/1"), TieredState.publish(FIRST, "o/1"));
+        var retire = new MetadataCommand.RetireNode(1, "s1");
+        assertThat(state.view.onlyAt(1, "s1")).containsExactly(FIRST);
+        assertThat(state.view.refusalOf(retire)).as("as in 0.4.0").isEmpty();
+
+        renew();
+        assertThat(state.view.refusalOf(retire)).isPresent();
+
+        state.apply(new TieringCommand.Offload(FIRST, "o/1"), retire);
+    }
+
+    @Test
     void formatMatchesTheGoldenFile() throws IOException {
         GoldenCommands.assertMatch(
                 "claims-level-11.jsonl",

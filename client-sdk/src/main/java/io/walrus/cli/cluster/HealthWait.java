@@ -41,6 +41,7 @@ final class HealthWait {
                     HealthCode.MEMORY_EXHAUSTED.label(),
                     HealthCode.COMPACTION_STALLED.label(),
                     HealthCode.OBJECT_STORE_UNUSABLE.label(),
+                    HealthCode.OBJECT_STORE_DISPUTED.label(),
                     HealthCode.OIDC_PROVIDER_DOWN.label());
 
     /** The first of the checks that have passed in a row, and when it ended. */

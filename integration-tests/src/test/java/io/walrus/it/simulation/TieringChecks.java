@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FoldCommand;
@@ -68,7 +69,13 @@ final class TieringChecks {
 
     /** The keys of segments have the form {@code OWNER/TOPICID/GROUP/NAME}. */
     static boolean isMarker(String key) {
-        return key.indexOf('/') == key.lastIndexOf('/') || CatalogKey.parse(key).isPresent();
+        return key.indexOf('/') == key.lastIndexOf('/')
+                || isClaim(key)
+                || CatalogKey.parse(key).isPresent();
+    }
+
+    static boolean isClaim(String key) {
+        return key.contains("/claims/");
     }
 
     private void afterCommand(MetadataCommand command) {
@@ -132,6 +139,9 @@ final class TieringChecks {
     }
 
     void beforeDelete(String key) {
+        if (isClaim(key)) {
+            return;
+        }
         if (CatalogKey.parse(key).isPresent()) {
             beforeDeleteOf(CatalogKey.parse(key).orElseThrow());
             return;
@@ -200,6 +210,17 @@ final class TieringChecks {
         time.runFor(Consensus.HEARTBEAT_MILLIS);
         time.skipTo(time.millis() + GarbageDeletion.ABANDONED_MILLIS);
         time.runFor(2_000);
+        if (cluster.consensus.state().featureLevel() >= FeatureLevel.OWNERSHIP) {
+            skipProbes(GarbageDeletion.CLAIMS_MIN);
+        }
+    }
+
+    /** Lets every node probe the store and check the claims this many times. */
+    void skipProbes(int count) {
+        for (int i = 0; i < count; i++) {
+            time.skipTo(time.millis() + 30_000);
+            time.runFor(1_000);
+        }
     }
 
     private Optional<String> pendingUpload() {

@@ -52,6 +52,7 @@ final class VerbAudit {
                             Verb.LEAVE,
                             Verb.REMOVE,
                             Verb.UPGRADE,
+                            Verb.CLAIM,
                             Verb.RESTORE));
 
     private VerbAudit() {}

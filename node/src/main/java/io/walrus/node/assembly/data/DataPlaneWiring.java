@@ -17,6 +17,7 @@ import io.walrus.node.adapter.verb.Losses;
 import io.walrus.node.adapter.verb.NamedCursorHandlers;
 import io.walrus.node.adapter.verb.NativeVerbs;
 import io.walrus.node.adapter.verb.OffsetHandlers;
+import io.walrus.node.adapter.verb.OwnershipHandlers;
 import io.walrus.node.adapter.verb.Previews;
 import io.walrus.node.adapter.verb.ReadHandlers;
 import io.walrus.node.adapter.verb.ReplicaHandlers;
@@ -95,6 +96,7 @@ import io.walrus.node.segment.retention.TopicSizes;
 import io.walrus.node.segment.scrub.ScrubOptions;
 import io.walrus.node.segment.scrub.Scrubber;
 import io.walrus.node.segment.tiering.ObjectScrub;
+import io.walrus.node.segment.tiering.ObjectWitnesses;
 import io.walrus.node.segment.tiering.StoreRegistration;
 import io.walrus.node.segment.tiering.TieringNode;
 import io.walrus.node.segment.tiering.TieringWork;
@@ -392,6 +394,11 @@ public final class DataPlaneWiring {
                                 store.clock()::latestMillis));
         NamedCursors named = operations.named();
         this.waits = new WaitHandlers(metadata, longPolls, watches);
+        var registration =
+                new StoreRegistration(self.nodeId(), metadata, store.remote(), scheduler);
+        var witnesses =
+                new ObjectWitnesses(
+                        self.nodeId(), metadata, store.remote(), peers::askNode, scheduler);
         var table = new VerbTable();
         this.handlers = new RequestHandlers(router, table);
         table.fill(
@@ -423,6 +430,7 @@ public final class DataPlaneWiring {
                 new Previews(metadata, handlers, dataPlane, trims, cleaner::preview, scheduler),
                 new ReplicaHandlers(replication.requests(), waiters, watches),
                 new ScrubHandlers(metadata, peers, scrubber, scheduler),
+                new OwnershipHandlers(registration, witnesses),
                 new SetAsideHandlers(metadata, store.setAside()),
                 new BackupHandlers(
                         new BackupReads(metadata, reads, cursors, named, partitionTransactions),
@@ -446,7 +454,8 @@ public final class DataPlaneWiring {
                                 replication,
                                 reconciler,
                                 topic -> waiters.isAwaited(Waiters.Event.RECOVERY, topic)));
-        var tiering = new TieringWork(tieringNode, cleaning.old(), cleaner::pausedMillis);
+        var tiering =
+                new TieringWork(tieringNode, witnesses, cleaning.old(), cleaner::pausedMillis);
         this.maintenance =
                 new Maintenance(
                         metadata,
@@ -463,8 +472,7 @@ public final class DataPlaneWiring {
                                 packer,
                                 scrubber,
                                 tiering,
-                                new StoreRegistration(
-                                        self.nodeId(), metadata, store.remote(), scheduler)),
+                                registration),
                         new Maintenance.Requests(
                                 appends,
                                 waiters,

@@ -7,5 +7,5 @@ import io.walrus.cli.command.Subcommand;
 @CommandLine.Command(
         name = "store",
         description = "Inspect and manage the object store of tiered topics.",
-        subcommands = {StoreListCommand.class, StoreAttachCommand.class})
+        subcommands = {StoreListCommand.class, StoreAttachCommand.class, StoreClaimCommand.class})
 public final class StoreCommand extends Subcommand.Parent {}

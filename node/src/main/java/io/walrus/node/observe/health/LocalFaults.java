@@ -7,6 +7,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.remote.FailingWork;
+import io.walrus.node.storage.remote.Ownership;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.TopicFailure;
@@ -34,6 +35,7 @@ public final class LocalFaults {
         add(faults, HealthCode.REPLICAS_DAMAGED, node, only(damage, false));
         Optional<String> storeProblem = store.remote().problem();
         ofObjectStore(node, store.remote()).ifPresent(faults::add);
+        ofOwnership(node, store.remote().ownership()).ifPresent(faults::add);
         List<TopicFailure> stuck =
                 plane.failingRequests()
                         .stuck(topic -> storeProblem.isPresent() && isOffloaded(view, topic));
@@ -62,6 +64,18 @@ public final class LocalFaults {
                 failure.message());
     }
 
+    private static Optional<HealthReason> ofOwnership(int node, Ownership ownership) {
+        Optional<String> effect =
+                switch (ownership) {
+                    case OUTDATED ->
+                            Optional.of(
+                                    "the other cluster has made a claim that this one lacks, so this one uploads, offloads and deletes nothing");
+                    case DISPUTED -> Optional.of("this cluster still uploads, but deletes nothing");
+                    case SOLE, MOVED, UNCONFIRMED -> Optional.empty();
+                };
+        return effect.map(what -> HealthReason.of(HealthCode.OBJECT_STORE_DISPUTED, node, what));
+    }
+
     /** Returns what is wrong with a node's use of the object store, although no client notices. */
     public static List<String> storeWarnings(int node, ClusterMetadata view, RemoteStore remote) {
         List<String> warnings = new ArrayList<>();
@@ -75,6 +89,11 @@ public final class LocalFaults {
         remote.deletionProblem()
                 .map(why -> "Node %d cannot delete expired objects (%s).".formatted(node, why))
                 .ifPresent(warnings::add);
+        if (remote.ownership() == Ownership.MOVED) {
+            warnings.add(
+                    "Node %d deletes no object for three days, because the cluster has new addresses and may be a copy. If it is one, run 'walrus store claim'. Otherwise, wait or run 'walrus store claim --adopt-objects'."
+                            .formatted(node));
+        }
         return warnings;
     }
 

@@ -104,6 +104,9 @@ public record UpgradeStatus(
                 waiting.add("compacting topics (level 9)");
             }
         }
+        if (view.featureLevel() < FeatureLevel.OWNERSHIP && view.tiering().isPresent()) {
+            waiting.add("protecting the object store from copies of the cluster (level 11)");
+        }
         return waiting;
     }
 

@@ -43,7 +43,10 @@ public enum Lane {
     /**
      * The leader asks the coordinators of all its open transactions, which must delay no append.
      */
-    CHECKING;
+    CHECKING,
+
+    /** The receiver waits for the object store, which must delay no other request. */
+    OBJECT_STORE;
 
     /** Returns the lane of a request, unless it is for a restarted or an inherited group. */
     public static Lane of(Command request) {
@@ -53,6 +56,7 @@ public enum Lane {
             case SCRUB, OFFSETS, LOCATE, CURSORS, PRODS, SIZES, WATCH, METRICS, RESTORE, LOAD ->
                     DIRECT;
             case READGEN, DUMPX, LOADX, LOADP, PAUSE, PAUSEX, TXOPEN, TXREAD, READZ -> DIRECT;
+            case HASOBJ -> OBJECT_STORE;
             case CURSCALL -> CURSOR;
             case TXMARK -> MARKER;
             case TXCHECK -> CHECKING;

@@ -132,6 +132,7 @@ final class VerbRights {
             case RESTORE, LOAD, LOADX, LOADP -> RESTORER;
             case ASIDEGET -> loss(READ, ((SetAsideRequest) command).topics());
             case ASIDEDEL -> loss(DELETE, ((SetAsideRequest) command).topics());
+            case CLAIM -> loss(DELETE, LossCommand.ALL);
             case GIVEUP -> loss(DELETE, ((LossCommand) command).topics());
             default -> usualNeedsOf(command);
         };

@@ -1,5 +1,7 @@
 package io.walrus.node.segment.tiering;
 
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.node.segment.Reason;
@@ -33,6 +35,12 @@ public final class GarbageDeletion {
     /** Longer than any request to write an object can be in flight. */
     public static final long ABANDONED_MILLIS = 600_000;
 
+    /**
+     * A key is deleted only after this many further claims. A copy of the cluster sees the first
+     * within one probe, and has the time of another to object.
+     */
+    public static final int CLAIMS_MIN = 3;
+
     private static final long TAKEOVER_MILLIS = 600_000;
     private static final long POLL_MILLIS = 5_000;
     private static final int BATCH_KEYS_MAX = 256;
@@ -45,6 +53,11 @@ public final class GarbageDeletion {
 
     /** When each key may be deleted. The delay counts from when this node first saw it. */
     private final Map<String, Long> dueMillis = new HashMap<>();
+
+    /** The number of {@link #owner}'s latest claim when this node first saw each key. */
+    private final Map<String, Long> claimWhenSeen = new HashMap<>();
+
+    private String owner = "";
 
     /** The manifests that must stay for now, each with a piece that another cluster owns. */
     private final Map<String, String> foreignPieces = new HashMap<>();
@@ -109,11 +122,15 @@ public final class GarbageDeletion {
         if (dueMillis.keySet().removeIf(key -> !isDeletable(tiering, key))) {
             progressMillis = now;
         }
+        boolean isSameOwner = owner.equals(tiering.owner());
+        claimWhenSeen.keySet().removeIf(key -> !isSameOwner || !dueMillis.containsKey(key));
+        owner = tiering.owner();
         tiering.garbage()
                 .forEach(
                         (key, reason) -> {
                             if (isDeletable(tiering, key)) {
                                 dueMillis.putIfAbsent(key, now + delayMillisOf(reason));
+                                claimWhenSeen.putIfAbsent(key, tiering.claims().number());
                             }
                         });
     }
@@ -128,13 +145,29 @@ public final class GarbageDeletion {
                 && tiering.owns(foreignPieces.getOrDefault(key, key));
     }
 
+    private boolean isUnopposed(String key) {
+        ClusterMetadata view = node.view();
+        Tiering tiering = view.tiering().orElseThrow();
+        long latest = tiering.claims().number();
+        if (latest == 0) {
+            // An adoption is announced with the first claim.
+            return view.featureLevel() < FeatureLevel.OWNERSHIP || tiering.isBelowOwner(key);
+        }
+        return owner.equals(tiering.owner())
+                && latest >= claimWhenSeen.getOrDefault(key, latest) + CLAIMS_MIN;
+    }
+
+    private boolean mayDelete() {
+        return !isStopped && node.store().remote().ownership().mayDelete();
+    }
+
     private List<String> dueKeys() {
         long limitMillis = node.monotonicMillis() - (node.isFirstLive() ? 0 : TAKEOVER_MILLIS);
-        if (isStopped || pause.remainingMillis() > 0 || progressMillis > limitMillis) {
+        if (!mayDelete() || pause.remainingMillis() > 0 || progressMillis > limitMillis) {
             return List.of();
         }
         return dueMillis.entrySet().stream()
-                .filter(one -> one.getValue() <= limitMillis)
+                .filter(one -> one.getValue() <= limitMillis && isUnopposed(one.getKey()))
                 .sorted(Map.Entry.comparingByValue())
                 .limit(BATCH_KEYS_MAX)
                 .map(Map.Entry::getKey)
@@ -143,7 +176,7 @@ public final class GarbageDeletion {
 
     private CompletionStage<Void> delete(String key, List<String> deleted) {
         Tiering tiering = node.tiering();
-        if (!isDeletable(tiering, key)) {
+        if (!isDeletable(tiering, key) || !isUnopposed(key)) {
             return CompletableFuture.completedStage(null);
         }
         // A key that the store keeps refusing moves behind the others.
@@ -162,7 +195,7 @@ public final class GarbageDeletion {
     /** Any other node would not retry for minutes, so its failure would be outdated. */
     private boolean isWanted(String key) {
         Tiering tiering = node.tiering();
-        return !isStopped
+        return mayDelete()
                 && node.isFirstLive()
                 && tiering.garbage().containsKey(key)
                 && tiering.owns(key);

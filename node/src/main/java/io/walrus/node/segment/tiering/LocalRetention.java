@@ -9,6 +9,7 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.retention.FutureDates;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.ProducerHistory;
@@ -23,7 +24,9 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Drops the replicas of uploaded segments that exceed their topic's local retention. A partition's
- * leader does this, one segment at a time, and only directly after it has checked the object.
+ * leader does this, one segment at a time, and only directly after a majority of the members has
+ * seen the object and the leader has read all of it. The same applies to a segment whose last
+ * replica has left the cluster, because that node deletes its copy if it returns.
  *
  * <p>As in Kafka, -1 sets no limit, and -2 stands for the topic's whole retention. That removes a
  * segment altogether, so neither value offloads anything. Any thread may call; nothing blocks.
@@ -43,6 +46,7 @@ final class LocalRetention {
 
     private final TieringNode node;
     private final Transfers transfers;
+    private final ObjectWitnesses witnesses;
     private final CatalogWriter catalogs;
     private final PartitionTurns turns;
     private final RetryPause pause;
@@ -50,10 +54,15 @@ final class LocalRetention {
     private final SerialTask rounds = new SerialTask(this::offloadNext);
     private final JobOutcomes outcomes;
 
-    LocalRetention(TieringNode node, Transfers transfers, CatalogWriter catalogs) {
+    LocalRetention(
+            TieringNode node,
+            Transfers transfers,
+            ObjectWitnesses witnesses,
+            CatalogWriter catalogs) {
         this.node = node;
         this.transfers = transfers;
         this.catalogs = catalogs;
+        this.witnesses = witnesses;
         this.turns = new PartitionTurns(node, rounds::request);
         this.pause = new RetryPause(node);
         this.outcomes = new JobOutcomes(node, "offloading a segment of", "a topic");
@@ -70,8 +79,8 @@ final class LocalRetention {
 
     private Plan planFor(ClusterMetadata view, String partition) {
         return view.topic(partition)
-                .filter(topic -> topic.isTiered() && node.isResponsibleFor(topic))
-                .map(this::planFor)
+                .filter(node::isResponsibleFor)
+                .map(topic -> planForUnheld(view, topic).orElseGet(() -> planFor(topic)))
                 .orElse(Plan.waiting(PartitionTurns.NEVER));
     }
 
@@ -80,7 +89,7 @@ final class LocalRetention {
                 TopicSettings.number(topic.settings(), TopicSettings.LOCAL_RETENTION_MILLIS, -2);
         long bytesMax =
                 TopicSettings.number(topic.settings(), TopicSettings.LOCAL_RETENTION_BYTES, -2);
-        if (millisMax < 0 && bytesMax < 0) {
+        if (!topic.isTiered() || (millisMax < 0 && bytesMax < 0)) {
             return Plan.waiting(PartitionTurns.NEVER);
         }
         List<SegmentMetadata> local =
@@ -97,6 +106,17 @@ final class LocalRetention {
                                 >= bytesMax;
         long waitMillis = exceedsBytes ? 0 : millisUntilAge(topic, local.get(0), millisMax);
         return waitMillis == 0 ? new Plan(Optional.of(local.get(0)), 0) : Plan.waiting(waitMillis);
+    }
+
+    private static Optional<Plan> planForUnheld(ClusterMetadata view, TopicMetadata topic) {
+        return topic.segments().stream()
+                .filter(
+                        row ->
+                                row.isUploaded()
+                                        && !row.isOffloaded()
+                                        && row.holders(view).isEmpty())
+                .findFirst()
+                .map(row -> new Plan(Optional.of(row), 0));
     }
 
     private long bytesOf(TopicMetadata topic, SegmentMetadata row) {
@@ -151,7 +171,10 @@ final class LocalRetention {
             return CompletableFuture.completedStage(plan.waitMillis());
         }
         SegmentMetadata row = plan.due().get();
-        if (!isInCheckpoint(partition, row)) {
+        if (!node.isSoleOwner()) {
+            return CompletableFuture.completedStage(RETRY_MILLIS);
+        }
+        if (!row.holders(view).isEmpty() && !isInCheckpoint(partition, row)) {
             return node.checkpoint()
                     .apply(view.topic(partition).orElseThrow())
                     .thenApply(isSaved -> isInCheckpoint(partition, row) ? 0 : RETRY_MILLIS);
@@ -178,19 +201,41 @@ final class LocalRetention {
     }
 
     /**
-     * The upload has verified every byte, so only the summary and the index are read again. A
-     * single mismatch may be a fault of the network, so it is confirmed.
+     * Returns whether the object is intact, and fails if it is but too few members can read it. In
+     * that case only its end is read, so that the retries are cheap.
      */
     private CompletionStage<Boolean> isIntact(SegmentMetadata row) {
         RemoteCopy copy = row.remote().orElseThrow();
         long count = row.count().orElseThrow();
+        return witnesses
+                .isSeenByMajority(copy)
+                .thenCompose(
+                        isSeen ->
+                                isSeen ? isIntact(copy, count, true) : refuseIfIntact(copy, count));
+    }
+
+    /** A single mismatch may be a fault of the network, so it is confirmed. */
+    private CompletionStage<Boolean> isIntact(RemoteCopy copy, long count, boolean readsAll) {
         return transfers
-                .isIntact(copy, count, false)
+                .isIntact(copy, count, readsAll)
                 .thenCompose(
                         isIntact ->
                                 isIntact
                                         ? CompletableFuture.completedStage(true)
                                         : transfers.isIntact(copy, count, true));
+    }
+
+    private CompletionStage<Boolean> refuseIfIntact(RemoteCopy copy, long count) {
+        String why =
+                "a majority of the nodes must be able to read %s; check that they are up, and that all reach the same bucket or mount the same directory"
+                        .formatted(copy.key());
+        return isIntact(copy, count, false)
+                .thenCompose(
+                        isIntact ->
+                                isIntact
+                                        ? CompletableFuture.failedStage(
+                                                Reason.PEER_UNAVAILABLE.refusal(why))
+                                        : CompletableFuture.completedStage(false));
     }
 
     /** The segment or the settings may have changed while the object was being read. */

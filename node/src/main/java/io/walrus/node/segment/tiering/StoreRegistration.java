@@ -6,12 +6,17 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.Failures;
+import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
+import io.walrus.protocol.ErrorCode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +27,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Records a node's object store in the metadata, has its marker created, and probes it from then
- * on.
+ * on. Each probe is followed by a check of {@link ClaimRenewal}.
  *
  * <p>The owner's name ends with the id of the node that recorded the store. Only that node creates
  * the marker or corrects the location, so nodes that see different stores cannot both use theirs.
@@ -41,6 +46,7 @@ public final class StoreRegistration {
     private final int nodeId;
     private final MetadataService metadata;
     private final RemoteStore remote;
+    private final ClaimRenewal claims;
     private final Ticker ticker = new Ticker(this::tick);
     private final FailureLog failures = new FailureLog(() -> "using the object store");
     private final AtomicBoolean isChecking = new AtomicBoolean();
@@ -56,6 +62,7 @@ public final class StoreRegistration {
         this.nodeId = nodeId;
         this.metadata = metadata;
         this.remote = remote;
+        this.claims = new ClaimRenewal(metadata, remote, scheduler);
         remote.watch(scheduler::nanoTime, this::retry);
     }
 
@@ -63,7 +70,43 @@ public final class StoreRegistration {
         return ticker;
     }
 
+    /** Gives the cluster a new owner's name for an operator. This node then creates its marker. */
+    public CompletionStage<Void> changeOwner(boolean adopts) {
+        return Refusals.caughtUp(metadata)
+                .thenCompose(current -> changeOwner(metadata.view(), adopts));
+    }
+
+    private CompletionStage<Void> changeOwner(ClusterMetadata view, boolean adopts) {
+        Tiering tiering = view.tiering().orElse(null);
+        if (tiering == null) {
+            return Refusals.failed(
+                    ErrorCode.BAD_REQUEST,
+                    "the cluster has no object store, so there is nothing to claim");
+        }
+        var change =
+                new TieringCommand.ChangeOwner(
+                        tiering.owner(), remote.randomName() + suffixOf(nodeId), adopts);
+        CompletionStage<?> prepared =
+                adopts || view.featureLevel() < change.featureLevel()
+                        ? remote.probe()
+                        : claims.withdraw();
+        return prepared.exceptionally(StoreRegistration::refuseWithoutStore)
+                .thenCompose(
+                        done ->
+                                Refusals.appliedNewFeature(
+                                        metadata.propose(change),
+                                        "it is safe to run 'walrus store claim' again"));
+    }
+
+    private static <T> T refuseWithoutStore(Throwable failure) {
+        OutOfMemory.check(failure);
+        throw Reason.STORE_UNAVAILABLE.refusal(
+                "the cluster keeps its name, because this node cannot use the object store: "
+                        + RemoteStore.describe(Failures.causeOf(failure)));
+    }
+
     public void onChange() {
+        claims.onChange();
         if (!stateOf(metadata.view()).equals(checked)) {
             ticker.request();
         }
@@ -105,7 +148,7 @@ public final class StoreRegistration {
                 mayMark(view)
                         ? currentView().thenCompose(this::mark).handle((done, failure) -> true)
                         : CompletableFuture.completedStage(true);
-        return marked.thenCompose(tried -> remote.probe());
+        return marked.thenCompose(tried -> remote.probe()).thenCompose(probed -> claims.check());
     }
 
     private boolean mayRecord(ClusterMetadata view) {

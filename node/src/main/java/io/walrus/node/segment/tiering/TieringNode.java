@@ -67,9 +67,9 @@ public record TieringNode(
         return leader == self.nodeId() || (!liveNodes.get().contains(leader) && isFirstLive());
     }
 
-    /** Returns whether the cluster may change the store, because no copy of it does so too. */
+    /** Returns whether the cluster may write to the store, because no copy of it does so too. */
     boolean isSoleOwner() {
-        return true;
+        return store.remote().ownership().mayWrite();
     }
 
     <T> CompletionStage<T> call(RemoteStore.Call<T> call) {

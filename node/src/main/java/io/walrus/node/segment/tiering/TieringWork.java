@@ -29,13 +29,16 @@ public final class TieringWork {
      * @param pausedMillis for how much longer a backup needs the segments of a partition unchanged
      */
     public TieringWork(
-            TieringNode node, OldSegments old, ToLongFunction<StoredTopic> pausedMillis) {
+            TieringNode node,
+            ObjectWitnesses witnesses,
+            OldSegments old,
+            ToLongFunction<StoredTopic> pausedMillis) {
         this.transfers = new Transfers(node);
         this.uploads = new Uploads(node);
         this.uploader = new Uploader(node, uploads, transfers);
         this.catalogs = new CatalogWriter(node);
         this.catalogRemoval = new CatalogRemoval(node);
-        this.retention = new LocalRetention(node, transfers, catalogs);
+        this.retention = new LocalRetention(node, transfers, witnesses, catalogs);
         this.missing = new MissingObjects(node, transfers);
         this.garbage = new GarbageDeletion(node);
         this.folder = new Folder(node, uploads, old, pausedMillis);

@@ -64,7 +64,7 @@ final class Uploader {
     /** The running uploads, each with the memory for its buffers. */
     private final Map<StoredSegment, Reservation> running = new ConcurrentHashMap<>();
 
-    /** A partition that keeps its turn until the marker is seen and there is memory. */
+    /** A partition that keeps its turn until this node may write and has memory. */
     private Optional<String> chosen = Optional.empty();
 
     Uploader(TieringNode node, Uploads uploads, Transfers transfers) {
@@ -119,7 +119,7 @@ final class Uploader {
                 break;
             }
             chosen = chosen.or(turns::next);
-            if (chosen.isPresent() && !uploads.hasSeenMarker(node.view())) {
+            if (chosen.isPresent() && !uploads.mayWrite(node.view())) {
                 ticker().request();
                 break;
             }

@@ -96,7 +96,7 @@ public final class Uploads {
             int last,
             Function<String, CompletionStage<MetadataCommand>> write) {
         ClusterMetadata view = node.view();
-        if (!isRegistered(view) || !hasSeenMarker(view)) {
+        if (!isRegistered(view) || !mayWrite(view)) {
             return CompletableFuture.completedStage(false);
         }
         long topicId = segment.topic().id();
@@ -125,9 +125,10 @@ public final class Uploads {
                 .whenComplete((isPublished, failure) -> ended(key, failure));
     }
 
-    /** Until then, a write would only fail and leave garbage. */
-    boolean hasSeenMarker(ClusterMetadata view) {
-        return node.store().remote().hasSeenMarker(view.tiering().orElseThrow().owner());
+    /** Without the marker or the claim, a write would only fail and leave garbage. */
+    boolean mayWrite(ClusterMetadata view) {
+        return node.store().remote().hasSeenMarker(view.tiering().orElseThrow().owner())
+                && node.isSoleOwner();
     }
 
     /** The pause that callers should observe before their next attempt. */

@@ -58,6 +58,7 @@ public final class RemoteStore {
             RandomGenerator random) {}
 
     private volatile Optional<Setup> setup = Optional.empty();
+    private volatile Optional<ClaimListing> claims = Optional.empty();
     private volatile boolean isClosed;
     private final StoreWatch watch = new StoreWatch();
     private final FailingWork failingWork = new FailingWork();
@@ -135,12 +136,31 @@ public final class RemoteStore {
         return watch.errors();
     }
 
+    /** Returns what the latest listing of the claims allows. */
+    public Ownership ownership() {
+        return setup.map(one -> Ownership.of(one.view().get(), claims)).orElse(Ownership.SOLE);
+    }
+
+    /** Takes a listing that was not misjudged because of an outdated view. */
+    public void saw(ClaimListing listing) {
+        claims = Optional.of(listing);
+    }
+
     /**
-     * Runs work on the store that the metadata names, as a {@link MarkedStore}, and on the {@link
-     * AttachedStores}.
+     * Runs work on the cluster's store, as a {@link MarkedStore} and an {@link OwnedStore}, and on
+     * the {@link AttachedStores}.
      */
     public <T> CompletionStage<T> call(Lane lane, Call<T> call) {
-        return submit(lane, () -> call.on(attached.beside(() -> marked(tiering()))));
+        return submit(lane, () -> call.on(attached.beside(this::owned)));
+    }
+
+    private ObjectStore owned() throws IOException {
+        return new OwnedStore(marked(tiering()), setup.orElseThrow().view(), this::ownership);
+    }
+
+    /** Runs work on the claims themselves. It does not queue behind uploads. */
+    <T> CompletionStage<T> callWithoutOwnership(Tiering tiering, Call<T> call) {
+        return submit(Lane.READS, () -> call.on(marked(tiering)));
     }
 
     /** Checks that a store answers, before the metadata names it. */

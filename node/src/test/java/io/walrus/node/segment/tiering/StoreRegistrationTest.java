@@ -178,6 +178,7 @@ final class StoreRegistrationTest {
         assertThat(remote.call(RemoteStore.Lane.READS, store -> store.list(""))).isCompleted();
         assertThat(remote.problem().orElseThrow()).contains("took more than");
 
+        refuse("");
         time.advance(5_000);
         assertThat(remote.problem()).isEmpty();
     }

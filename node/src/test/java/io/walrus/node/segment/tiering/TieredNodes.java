@@ -34,6 +34,9 @@ import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
 import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
@@ -89,6 +92,7 @@ final class TieredNodes implements AutoCloseable {
     private final List<SegmentStore> stores = new ArrayList<>();
     private final List<TieringNode> parts = new ArrayList<>();
     private final List<TieringWork> work = new ArrayList<>();
+    private final List<ObjectWitnesses> witnesses = new ArrayList<>();
     private ClusterMetadata reported = ClusterMetadata.EMPTY;
     private long appendedBytes;
 
@@ -162,10 +166,17 @@ final class TieredNodes implements AutoCloseable {
                         id == 1 ? memory : new MemoryBudget(memory.limitBytes()),
                         timers);
         parts.add(node);
-        var started = new TieringWork(node, old, partition -> pausedMillis);
+        witnesses.add(new ObjectWitnesses(id, metadata, store.remote(), this::ask, timers));
+        var started = new TieringWork(node, witnesses.get(id - 1), old, partition -> pausedMillis);
         started.tickers().forEach(ticker -> ticker.start(timers, 500));
         stores.add(store);
         work.add(started);
+    }
+
+    private CompletionStage<Reply> ask(NodeMetadata node, Command question) {
+        return node.id() <= witnesses.size()
+                ? witnesses.get(node.id() - 1).answer((Command.HasObject) question)
+                : CompletableFuture.completedStage(new Reply.Err(ErrorCode.NO_LEADER, "down"));
     }
 
     private void send(int id, Runnable task) {

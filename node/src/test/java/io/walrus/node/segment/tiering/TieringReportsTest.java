@@ -197,7 +197,7 @@ final class TieringReportsTest {
         store.create(RemoteStore.markerOf(old.tiering().orElseThrow().owner()), new byte[0]);
         time.advance(5_000);
         assertThat(remote.problem()).isEmpty();
-        assertThat(store.list("")).hasSize(2);
+        assertThat(store.list("")).filteredOn(item -> item.key().endsWith("/cluster")).hasSize(2);
     }
 
     @Test

@@ -1,0 +1,46 @@
+package io.walrus.node.command.store;
+
+import io.walrus.cli.command.ServerCommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.protocol.Command;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+
+/** {@code walrus store claim}. */
+@CommandLine.Command(
+        name = "claim",
+        description = "Separate a copy of a cluster from its original in the object store.",
+        footer = {
+            "",
+            "The cluster continues under a new name in the store. It still reads its earlier objects, but leaves them to the other cluster, which may delete them. Run this on the copy, and never without --adopt-objects on the original."
+        })
+final class StoreClaimCommand extends ServerCommand implements Runnable {
+
+    @Option(
+            names = "--adopt-objects",
+            description =
+                    "Take over the earlier objects, and delete them when they expire. Use this only if the other cluster no longer exists, or has already run this command without the option.")
+    private boolean adopts;
+
+    @Option(names = "--yes", description = "Do not ask for confirmation.")
+    private boolean isConfirmed;
+
+    @Override
+    public void run() {
+        ServerConnection connection = connect();
+        if (!isConfirmed) {
+            confirm(
+                    "give the cluster a new name in the object store",
+                    adopts
+                            ? "lets this cluster delete objects that any other copy of it needs"
+                            : "lets the other cluster delete this one's offloaded history",
+                    "nothing was changed");
+        }
+        connection.call(new Command.ClaimStore(adopts));
+        root().note(
+                        "The cluster has a new name in the object store, and "
+                                + (adopts
+                                        ? "has adopted its earlier objects."
+                                        : "will not delete its earlier objects."));
+    }
+}
