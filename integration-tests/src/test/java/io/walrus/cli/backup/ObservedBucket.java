@@ -2,8 +2,12 @@ package io.walrus.cli.backup;
 
 import io.walrus.internal.store.DirectoryStore;
 import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.StoreException;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -12,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Wraps a directory so that the backup commands treat it as a bucket, and lets a test count and
- * fail its requests.
+ * fail its requests. It syncs nothing, because the tests make thousands of changes.
  */
 public final class ObservedBucket implements ObjectStore {
 
@@ -32,9 +36,11 @@ public final class ObservedBucket implements ObjectStore {
     final AtomicLong readBytes = new AtomicLong();
     final AtomicBoolean garblesNextRead = new AtomicBoolean();
 
+    private final Path dir;
     private final DirectoryStore files;
 
     public ObservedBucket(Path dir) {
+        this.dir = dir;
         files = new DirectoryStore(dir);
     }
 
@@ -49,32 +55,34 @@ public final class ObservedBucket implements ObjectStore {
     @Override
     public Upload create(String key) throws IOException {
         send("begin " + key);
-        Upload upload = files.create(key);
+        var content = new ByteArrayOutputStream();
         return new Upload() {
             private boolean isCommitted;
 
             @Override
             public void write(byte[] bytes) throws IOException {
-                upload.write(bytes);
+                content.write(bytes);
                 after.at("write " + key);
             }
 
             @Override
             public void commit() throws IOException {
                 send("commit " + key);
-                upload.commit();
+                if (Files.exists(dir.resolve(key))) {
+                    throw new StoreException(StoreException.Kind.EXISTS, key + " already exists");
+                }
+                put(key, content.toByteArray());
                 isCommitted = true;
                 after.at("commit " + key);
             }
 
             @Override
             public void close() throws IOException {
-                upload.close();
                 // A lock is too small for a multipart upload, so it cannot leave one behind.
                 if (!isCommitted && !key.startsWith(BucketLock.PREFIX)) {
-                    files.replace(key + ".tmp", new byte[0]);
+                    put(key + ".tmp", new byte[0]);
                     send("abort " + key);
-                    files.discardUploads(key);
+                    remove(key + ".tmp");
                 }
             }
         };
@@ -83,7 +91,7 @@ public final class ObservedBucket implements ObjectStore {
     @Override
     public void replace(String key, byte[] bytes) throws IOException {
         send("replace " + key);
-        files.replace(key, bytes);
+        put(key, bytes);
         after.at("replace " + key);
     }
 
@@ -107,8 +115,33 @@ public final class ObservedBucket implements ObjectStore {
     @Override
     public void delete(String key) throws IOException {
         send("delete " + key);
-        files.delete(key);
+        remove(key + ".tmp");
+        remove(key);
         after.at("delete " + key);
+    }
+
+    @Override
+    public void discardUploads(String key) throws IOException {
+        send("abort " + key);
+        remove(key + ".tmp");
+    }
+
+    private void put(String key, byte[] bytes) throws IOException {
+        Path file = dir.resolve(key);
+        Files.createDirectories(file.getParent());
+        Files.deleteIfExists(file);
+        Files.write(file, bytes);
+    }
+
+    private void remove(String key) throws IOException {
+        Path file = dir.resolve(key);
+        try {
+            if (Files.deleteIfExists(file) && key.contains("/")) {
+                Files.delete(file.getParent());
+            }
+        } catch (DirectoryNotEmptyException inUse) {
+            // Other keys have the same prefix.
+        }
     }
 
     @Override
