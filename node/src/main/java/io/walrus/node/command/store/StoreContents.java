@@ -10,6 +10,7 @@ import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.internal.store.ObjectStores;
+import io.walrus.internal.store.OutageRetries;
 import java.util.Collections;
 import io.walrus.node.storage.remote.RemoteStore;
 import java.util.concurrent.Executor;
@@ -149,7 +150,8 @@ public record StoreContents(String location, List<Cluster> clusters) {
             throw new CliFailure(ExitCode.USAGE, String.valueOf(invalid.getMessage()));
         }
         ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-        try (ObjectStore store = ObjectStores.open(location, streams.environment())) {
+        var retries = new OutageRetries(streams.err()::println);
+        try (ObjectStore store = ObjectStores.open(location, streams.environment(), retries)) {
             return read(location, store, threads);
         } catch (IOException failure) {
             throw new CliFailure(
