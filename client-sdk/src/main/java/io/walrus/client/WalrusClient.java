@@ -1,5 +1,6 @@
 package io.walrus.client;
 
+import io.walrus.internal.CreateReply;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -128,15 +129,28 @@ public interface WalrusClient {
     Future<Void> register(String topic);
 
     /**
-     * Creates a topic unless it exists, and then {@linkplain #configure applies} the options to it.
-     * After a failure, the topic may exist without them, and the call is safe to repeat.
+     * Creates a topic together with its options, or {@linkplain #configure applies} them if it
+     * exists. A refused call changes nothing, and the call is safe to repeat.
      */
     default Future<Void> register(String topic, TopicOptions options) {
         if (options.settings().isEmpty()) {
             return register(topic);
         }
         var change = new ConfigCommand(topic, options.settings());
-        return register(topic).compose(created -> accepted(change)).mapEmpty();
+        var create = new RecordCommand.Create(topic, 1, 0, Optional.empty(), change.settings());
+        return send(create)
+                .compose(
+                        reply -> {
+                            if (CreateReply.needsSeparateRequests(reply)) {
+                                return register(topic)
+                                        .compose(created -> accepted(change))
+                                        .mapEmpty();
+                            }
+                            return reply instanceof Reply.Err err
+                                    ? Future.failedFuture(
+                                            WalrusClientException.refused(create, err))
+                                    : Future.succeededFuture();
+                        });
     }
 
     /**

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A config is stored as kind 3. Its key is an i16 of -1, where Kafka's keys have their type,
  * followed by its name. Version 0.2.0 drops such a record with a warning, whereas a new kind would
- * keep it from loading any offset of a restored backup.
+ * keep it from loading any offset of a restored backup. A group's creator is stored likewise, with
+ * the key -2 and the user's name as its value.
  */
 public final class KafkaGroupFormat {
 
@@ -47,6 +48,7 @@ public final class KafkaGroupFormat {
     private static final byte ENDED = 5;
 
     private static final short CONFIG_KEY = -1;
+    private static final short CREATOR_KEY = -2;
 
     private KafkaGroupFormat() {}
 
@@ -89,6 +91,10 @@ public final class KafkaGroupFormat {
             writeText(out.appendByte(MEMBERSHIP), config.group());
             writeBytes(out, Buffer.buffer().appendShort(CONFIG_KEY).appendString(config.name()));
             writeBytes(out, config.value() == null ? null : Buffer.buffer(config.value()));
+        } else if (record instanceof KafkaGroupRecord.Creator creator) {
+            writeText(out.appendByte(MEMBERSHIP), creator.group());
+            writeBytes(out, Buffer.buffer().appendShort(CREATOR_KEY));
+            writeText(out, creator.user());
         }
     }
 
@@ -178,6 +184,11 @@ public final class KafkaGroupFormat {
                 Buffer key = Buffer.buffer(readBytes(in, in.getInt()));
                 int length = in.getInt();
                 Buffer value = length == -1 ? null : Buffer.buffer(readBytes(in, length));
+                if (value != null
+                        && key.length() == Short.BYTES
+                        && key.getShort(0) == CREATOR_KEY) {
+                    yield new KafkaGroupRecord.Creator(group, value.toString());
+                }
                 yield key.length() >= Short.BYTES && key.getShort(0) == CONFIG_KEY
                         ? new KafkaGroupRecord.Config(
                                 group,

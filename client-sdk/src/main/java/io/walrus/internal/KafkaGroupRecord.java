@@ -11,6 +11,7 @@ public sealed interface KafkaGroupRecord
                 KafkaGroupRecord.OffsetRemoved,
                 KafkaGroupRecord.Membership,
                 KafkaGroupRecord.Config,
+                KafkaGroupRecord.Creator,
                 KafkaGroupRecord.Pending,
                 KafkaGroupRecord.Ended {
 
@@ -34,6 +35,9 @@ public sealed interface KafkaGroupRecord
      * @param value null to return to the default
      */
     record Config(String group, String name, @Nullable String value) implements KafkaGroupRecord {}
+
+    /** The user whose share of the coordinator's limits the group counts towards. */
+    record Creator(String group, String user) implements KafkaGroupRecord {}
 
     /** An offset that takes effect only if its transaction commits. */
     record Pending(long transaction, CommittedOffset offset) implements KafkaGroupRecord {

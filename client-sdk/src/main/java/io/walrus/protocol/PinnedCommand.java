@@ -19,8 +19,8 @@ import java.util.Optional;
  *
  * @param topicId the {@code topic_id} that STATE returned, or 0 to match any topic
  * @param groupId the {@code group_id} that GROUP returned, or 0 to match any group
- * @param request any request about a topic, except REGISTER, STATE and appends other than APPENDP,
- *     APPENDR, APPENDIF, APPENDZ and TXAPPEND
+ * @param request any request about a topic, except REGISTER, CREATE, STATE and appends other than
+ *     APPENDP, APPENDR, APPENDIF, APPENDZ and TXAPPEND
  */
 public record PinnedCommand(long topicId, long groupId, Command.OnTopic request)
         implements Command.Prefixed {
@@ -34,6 +34,7 @@ public record PinnedCommand(long topicId, long groupId, Command.OnTopic request)
         }
         if (request instanceof PinnedCommand
                 || request instanceof Command.Register
+                || request instanceof RecordCommand.Create
                 || request instanceof Command.State
                 || (request.verb().group() == Verb.Group.APPEND
                         && !(request instanceof Command.AppendNumbered)

@@ -1,5 +1,7 @@
 package io.walrus.protocol;
 
+import java.util.Optional;
+import java.util.Map;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
 import java.util.OptionalLong;
@@ -214,6 +216,54 @@ public sealed interface RecordCommand extends Command.OnRecords {
         public Partitions {
             TopicName.check(topic);
             Range.partitions(count);
+        }
+    }
+
+    /**
+     * Creates a topic together with its settings, or not at all. An existing topic is not changed.
+     * The JSON reply's {@code matches} says whether the topic has everything that was asked for.
+     *
+     * @param replicas the number of replicas, or 0 for the cluster's default
+     * @param rule the retention rule, or empty for the cluster's
+     * @param settings those of a {@link ConfigCommand}, or none
+     */
+    record Create(
+            String topic,
+            int partitions,
+            int replicas,
+            Optional<Retention> rule,
+            Map<String, String> settings)
+            implements RecordCommand {
+        private static final String NO_SETTINGS = "-";
+
+        public Create {
+            TopicName.check(topic);
+            Range.partitions(partitions);
+            Range.replicas(0, replicas);
+            settings =
+                    settings.isEmpty() ? Map.of() : new ConfigCommand(topic, settings).settings();
+        }
+
+        static Create read(Arguments in) {
+            String topic = in.name();
+            return new Create(
+                    topic, in.integer(), in.integer(), in.retention(), parse(topic, in.text()));
+        }
+
+        private static Map<String, String> parse(String topic, String text) {
+            return text.equals(NO_SETTINGS)
+                    ? Map.of()
+                    : ConfigCommand.parse(topic, text).settings();
+        }
+
+        void write(ArgumentWriter out) {
+            out.number(partitions)
+                    .number(replicas)
+                    .word(Retention.word(rule))
+                    .word(
+                            settings.isEmpty()
+                                    ? NO_SETTINGS
+                                    : new ConfigCommand(topic, settings).text());
         }
     }
 

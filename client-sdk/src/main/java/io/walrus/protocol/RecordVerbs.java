@@ -103,6 +103,17 @@ final class RecordVerbs {
                     in -> new RecordCommand.Partitions(in.name(), in.integer()),
                     (partitions, out) -> out.number(partitions.count()));
 
+    static final VerbRow<RecordCommand.Create> CREATE =
+            new VerbRow<>(
+                    RecordCommand.Create.class,
+                    Effect.REPEATABLE,
+                    Group.CHANGE,
+                    Access.ADMIN,
+                    ReplyForm.JSON,
+                    "CREATE <topic> <partitions> <replicas> <retention> <settings>",
+                    RecordCommand.Create::read,
+                    RecordCommand.Create::write);
+
     static final VerbRow<RecordCommand.WaitAny> WAITANY =
             new VerbRow<>(
                     RecordCommand.WaitAny.class,

@@ -555,7 +555,8 @@ public enum Verb {
             ReplyForm.OK,
             "HASOBJ <key> <bytes>",
             in -> new Command.HasObject(in.text(), in.number()),
-            (asked, out) -> out.word(asked.key()).number(asked.bytes()));
+            (asked, out) -> out.word(asked.key()).number(asked.bytes())),
+    CREATE(RecordVerbs.CREATE);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -1,5 +1,6 @@
 package io.walrus.cli;
 
+import io.walrus.protocol.RecordCommand;
 import io.vertx.core.Vertx;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -40,12 +41,14 @@ public abstract class CliAtServer {
         server = ScriptedServer.answering(vertx, answer);
     }
 
-    /** Like a node of version 0.3.0, the server does not know PREVIEW. */
+    /** Like a node of version 0.3.0, the server knows neither PREVIEW nor CREATE. */
     public void useServerWithoutPreviews(Function<Request, Reply> answer) {
         useServer(
                 request ->
-                        request instanceof PreviewCommand
-                                ? new Reply.Err(ErrorCode.NO_COMMAND, "no such command: PREVIEW")
+                        request instanceof PreviewCommand || request instanceof RecordCommand.Create
+                                ? new Reply.Err(
+                                        ErrorCode.NO_COMMAND,
+                                        "no such command: " + ((Command) request).verb())
                                 : answer.apply(request));
     }
 

@@ -1,5 +1,9 @@
 package io.walrus.cli.cursor;
 
+import org.jspecify.annotations.Nullable;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.util.LinkedHashMap;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
@@ -52,33 +56,44 @@ public final class CursorCommitCommand extends ServerCommand implements Runnable
         word.checkAppliesTo(partitions);
         Map<String, Place> present =
                 isBackAllowed ? presentPlaces(connection, partitions, cursor) : Map.of();
-        partitions
-                .states(connection)
+        var states = partitions.states(connection);
+        // All partitions are checked first, so that a refusal moves the cursor in none.
+        Map<String, Place> targets = new LinkedHashMap<>();
+        states.keySet()
                 .forEach(
-                        (partition, state) -> {
-                            Place to = word.in(connection.client(), partition);
-                            Place from = present.get(partition);
-                            // SEEK moves only from the present place, so a concurrent move is not
-                            // overwritten.
-                            connection.call(
-                                    word.topicId(state),
-                                    from == null
-                                            ? new Command.Commit(
-                                                    partition, name, to.segment(), to.offset())
-                                            : new Command.Seek(
-                                                    partition,
-                                                    name,
-                                                    from.segment(),
-                                                    from.offset(),
-                                                    to.segment(),
-                                                    to.offset()));
-                            root().note(
-                                            "OK "
-                                                    + (partitions.isSeveral()
-                                                            ? partition + " "
-                                                            : "")
-                                                    + to);
-                        });
+                        partition ->
+                                targets.put(partition, word.in(connection.client(), partition)));
+        if (partitions.isSeveral() && !isBackAllowed) {
+            targets.forEach((partition, to) -> refuseIfBackward(connection, partition, name, to));
+        }
+        targets.forEach(
+                (partition, to) -> {
+                    connection.call(
+                            word.topicId(states.get(partition)),
+                            move(partition, name, present.get(partition), to));
+                    root().note("OK " + (partitions.isSeveral() ? partition + " " : "") + to);
+                });
+    }
+
+    /** SEEK moves only from the present place, so a concurrent move is not overwritten. */
+    private static Command.OnTopic move(
+            String partition, String name, @Nullable Place from, Place to) {
+        return from == null
+                ? new Command.Commit(partition, name, to.segment(), to.offset())
+                : new Command.Seek(
+                        partition, name, from.segment(), from.offset(), to.segment(), to.offset());
+    }
+
+    private static void refuseIfBackward(
+            ServerConnection connection, String partition, String name, Place to) {
+        Place at = ServerConnection.await(connection.client().cursors(partition)).get(name);
+        if (at != null && at.compareTo(to) > 0) {
+            throw ServerConnection.refused(
+                    new Reply.Err(
+                            ErrorCode.CURSOR_BACK,
+                            "cursor %s is at %s in %s and cannot be moved back to %s without --back, so nothing was changed"
+                                    .formatted(name, at, partition, to)));
+        }
     }
 
     /** The cursor's place in each partition that has one. */

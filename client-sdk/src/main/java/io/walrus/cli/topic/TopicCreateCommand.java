@@ -1,5 +1,7 @@
 package io.walrus.cli.topic;
 
+import io.walrus.protocol.Reply;
+import io.walrus.internal.CreateReply;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.ServerCommand;
@@ -190,7 +192,9 @@ final class TopicCreateCommand extends ServerCommand implements Runnable {
 
     private void apply(ServerConnection connection, Plan plan, @Nullable TopicState state) {
         Optional<Retention> rule = Optional.empty();
-        for (Command request : plan.requests()) {
+        boolean isDone =
+                state == null && plan.requests().size() > 1 && createAtOnce(connection, plan);
+        for (Command request : isDone ? List.<Command>of() : plan.requests()) {
             connection.call(request);
             rule = request instanceof Command.Keep set ? set.rule() : rule;
         }
@@ -199,6 +203,40 @@ final class TopicCreateCommand extends ServerCommand implements Runnable {
             root().note(RetentionText.result(plan.preview().get(), rule.get(), true, count));
         }
         storage.warn(root(), connection, plan.topic(), state != null && state.isCompacted());
+    }
+
+    /**
+     * Sends a plan as one request, so that a refusal leaves nothing behind. Returns whether that
+     * was enough.
+     */
+    private boolean createAtOnce(ServerConnection connection, Plan plan) {
+        int replicaCount = 0;
+        Optional<Retention> rule = Optional.empty();
+        Map<String, String> settings = Map.of();
+        for (Command request : plan.requests()) {
+            if (request instanceof Command.Replicas set) {
+                replicaCount = set.replicas();
+            } else if (request instanceof Command.Keep set) {
+                rule = set.rule();
+            } else if (request instanceof ConfigCommand set) {
+                settings = set.settings();
+            }
+        }
+        Reply reply =
+                connection.ask(
+                        new RecordCommand.Create(
+                                plan.topic(),
+                                partitions == null ? 1 : partitions,
+                                replicaCount,
+                                rule,
+                                settings));
+        if (CreateReply.needsSeparateRequests(reply)) {
+            return false;
+        }
+        if (reply instanceof Reply.Err err) {
+            throw ServerConnection.refused(err);
+        }
+        return true;
     }
 
     /** More partitions change where keys go, so that must not happen as a side effect. */

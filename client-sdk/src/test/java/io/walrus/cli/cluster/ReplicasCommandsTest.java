@@ -1,5 +1,6 @@
 package io.walrus.cli.cluster;
 
+import io.walrus.protocol.RecordCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.cli.CliAtServer;
@@ -88,6 +89,7 @@ class ReplicasCommandsTest extends CliAtServer {
 
         assertThat(run("topic", "create", "a", "b", "--replicas", "1").err()).isEqualTo("OK\n");
         assertThat(changesReceived())
+                .filteredOn(request -> !(request instanceof RecordCommand.Create))
                 .containsExactly(
                         new Command.Register("a"),
                         new Command.Replicas("a", 1),

@@ -71,7 +71,7 @@ final class ModuleMap {
             cli.fastpath            : cli.connection cli.entry cli.output cli.retention client protocol report
             cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol report text
             cli.ClassArchiveTraining : cli.connection cli.fastpath client report
-            cli.topic               : cli cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client protocol report text
+            cli.topic               : cli cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client internal protocol report text
             cli.WalrusCommandLine   : cli.access cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic cli.transaction cli.transfer text
 
             node.security.tls       : text

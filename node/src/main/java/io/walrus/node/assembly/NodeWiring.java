@@ -357,6 +357,7 @@ public final class NodeWiring {
         RaftMetadataOptions raft =
                 MemberOptions.of(options, folders, clientPort(), tls)
                         .addressNew(isAddressNew)
+                        .refusedCallers(access.audit()::refusedNode)
                         .nanoClock(clockNanos);
         starting =
                 Future.fromCompletionStage(

@@ -1,5 +1,6 @@
 package io.walrus.node.plane;
 
+import io.walrus.node.task.Shares;
 import io.walrus.client.OffsetRange;
 import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.metadata.CursorPosition;
@@ -100,7 +101,12 @@ public interface DataPlane {
     CompletionStage<Void> trim(StoredTopic partition, long topicOffset);
 
     /** Creates a topic with one partition and the default settings, unless it exists. */
-    CompletionStage<Void> register(String topic);
+    default CompletionStage<Void> register(String topic) {
+        return register(topic, Shares.EXEMPT);
+    }
+
+    /** Likewise, within a user's {@linkplain Shares share}. */
+    CompletionStage<Void> register(String topic, String user);
 
     /** Creates a topic atomically. Returns false, and changes nothing, if it exists. */
     CompletionStage<Boolean> create(NewTopic topic);
@@ -111,7 +117,7 @@ public interface DataPlane {
      *
      * @param assigned the placement of each new partition, or empty to leave them to the cluster
      */
-    CompletionStage<Void> grow(String topic, int count, List<Placement> assigned);
+    CompletionStage<Void> grow(String topic, int count, List<Placement> assigned, String user);
 
     /** Sets the number of replicas of all partitions of a topic, given its partition 0. */
     CompletionStage<Void> setReplicas(TopicMetadata topic, int replicas);
@@ -145,7 +151,10 @@ public interface DataPlane {
 
     /** Applies any changes to the configs of a Kafka group, and returns the result. */
     CompletionStage<KafkaGroupSettings> kafkaGroupConfigs(
-            StoredTopic offsetsPartition, String group, List<KafkaGroupRecord.Config> changes);
+            StoredTopic offsetsPartition,
+            String group,
+            List<KafkaGroupRecord.Config> changes,
+            String user);
 
     /** Lists the Kafka groups in one partition of the offsets topic that have configs. */
     CompletionStage<List<String>> configuredKafkaGroups(StoredTopic offsetsPartition);

@@ -248,6 +248,11 @@ public final class Call<T> {
         return request.requester();
     }
 
+    /** See {@link Requester#chargedUser}. */
+    public String chargedUser() {
+        return requester().chargedUser();
+    }
+
     public boolean isForwarded() {
         return request.isForwarded();
     }

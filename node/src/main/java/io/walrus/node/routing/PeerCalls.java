@@ -174,7 +174,9 @@ public final class PeerCalls {
             String topic, KafkaGroupSettings.Change change) {
         var values = new JsonObject();
         change.values().forEach(values::put);
-        Buffer entry = JsonObject.of("group", change.group(), "changes", values).toBuffer();
+        Buffer entry =
+                JsonObject.of("group", change.group(), "changes", values, "user", change.user())
+                        .toBuffer();
         return new PeerCall<>(
                 new KafkaCommand.KafkaConfigs(topic, List.of(entry)), KafkaGroupCodecs.CONFIGS);
     }

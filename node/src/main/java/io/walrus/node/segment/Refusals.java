@@ -146,6 +146,10 @@ public final class Refusals {
      */
     public static Reply.Err of(Outcome outcome, String ifUnknown) {
         if (outcome instanceof Outcome.Refused refused) {
+            if (refused.code() == RefusalCode.OVER_SHARE) {
+                return new Reply.Err(
+                        ErrorCode.AT_LIMIT, refused.message() + "; delete unused ones");
+            }
             if (refused.code() == RefusalCode.UPGRADE_REQUIRED) {
                 return new Reply.Err(ErrorCode.UNSUPPORTED, refused.message());
             }

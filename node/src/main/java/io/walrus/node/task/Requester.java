@@ -15,6 +15,11 @@ public interface Requester {
     /** Returns whether the reply is still wanted. */
     boolean isConnected();
 
+    /** Returns the user whose {@linkplain Shares share} of a limit the request uses. */
+    default String chargedUser() {
+        return Shares.EXEMPT;
+    }
+
     /**
      * Waits for a download from the object store on behalf of the request.
      *
@@ -23,6 +28,21 @@ public interface Requester {
      */
     default CompletionStage<Boolean> awaitStore(CompletionStage<Void> download) {
         return download.thenApply(ended -> true);
+    }
+
+    /** Returns a requester that always waits, on behalf of a user. */
+    static Requester chargedTo(String user) {
+        return new Requester() {
+            @Override
+            public boolean isConnected() {
+                return true;
+            }
+
+            @Override
+            public String chargedUser() {
+                return user;
+            }
+        };
     }
 
     static Requester of(

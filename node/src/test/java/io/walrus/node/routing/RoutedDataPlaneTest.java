@@ -1,5 +1,6 @@
 package io.walrus.node.routing;
 
+import io.walrus.node.task.Shares;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -127,8 +128,8 @@ final class RoutedDataPlaneTest {
     void refusalsWithOneCodeHaveDifferentReasons() {
         assertThat(ended(plane.create(new NewTopic("wide", 3, 0))).result()).isTrue();
 
-        RefusedException fewer = refusalOf(plane.grow("wide", 2, List.of()));
-        RefusedException invalid = refusalOf(plane.grow("wide", 0, List.of()));
+        RefusedException fewer = refusalOf(plane.grow("wide", 2, List.of(), Shares.EXEMPT));
+        RefusedException invalid = refusalOf(plane.grow("wide", 0, List.of(), Shares.EXEMPT));
 
         assertThat(fewer.code()).isEqualTo(invalid.code()).isEqualTo(ErrorCode.BAD_REQUEST);
         assertThat(fewer.is(Reason.FEWER_PARTITIONS)).isTrue();

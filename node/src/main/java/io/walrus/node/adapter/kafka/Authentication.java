@@ -1,5 +1,7 @@
 package io.walrus.node.adapter.kafka;
 
+import io.walrus.node.security.access.ConnectionShare;
+import java.util.function.IntSupplier;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.Identity;
 import io.walrus.node.security.access.Login;
@@ -74,18 +76,24 @@ final class Authentication {
 
     private final AccessGate gate;
     private final Login login;
+    private final ConnectionShare share;
     private Step step = Step.HANDSHAKE;
     private String mechanism = "";
     private boolean hasLoggedIn;
     private @Nullable ScramExchange scram;
     private KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
 
-    Authentication(AccessGate gate) {
+    Authentication(AccessGate gate, IntSupplier freeConnections) {
+        this.share = new ConnectionShare(gate, freeConnections);
         this.gate = gate;
         this.login = gate.login();
         if (login.identity().source() == Identity.Source.CERTIFICATE) {
             onLogin();
         }
+    }
+
+    ConnectionShare share() {
+        return share;
     }
 
     AccessGate gate() {
@@ -217,6 +225,11 @@ final class Authentication {
         if (answer.refusal() != null) {
             step = Step.FAILED;
         } else if (scram == null || scram.isComplete()) {
+            Optional<String> excess = share.charge();
+            if (excess.isPresent()) {
+                step = Step.FAILED;
+                return new Answer(new byte[0], excess.get(), true);
+            }
             step = Step.DONE;
             scram = null;
             onLogin();

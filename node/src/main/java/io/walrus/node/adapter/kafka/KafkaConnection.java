@@ -117,7 +117,10 @@ final class KafkaConnection implements FrameReader.Owner {
         this.replies = memory.newReservation(shared.memory().budget(NodeMemory.Use.REPLIES));
         InetSocketAddress address = socket.remoteAddress();
         this.clientName = HostPort.text(address.getHostString(), address.getPort());
-        this.authentication = new Authentication(shared.access().newGate(origin));
+        this.authentication =
+                new Authentication(
+                        shared.access().newGate(origin),
+                        () -> options.connectionsMax() - shared.counts().open());
         var limits = RequestLimits.of(shared.memory(), options.frameBytesMax());
         this.reader = new FrameReader(this, limits, shared.memory(), memory, this::runBeforeTurn);
         var client =
@@ -478,6 +481,11 @@ final class KafkaConnection implements FrameReader.Owner {
         return nowNanos - sinceNanos >= TimeUnit.MILLISECONDS.toNanos(limitMillis);
     }
 
+    /** Closes a new connection if its certificate's user has too many. */
+    void checkShare() {
+        authentication.share().charge().ifPresent(this::abort);
+    }
+
     void abort(String reason) {
         shared.log().closed(clientName, reason);
         abort();
@@ -492,6 +500,7 @@ final class KafkaConnection implements FrameReader.Owner {
 
     /** A producer with {@code acks=0} may close right after its last request, which still runs. */
     void onClosed() {
+        authentication.share().close();
         isOpen = false;
         isDisconnected = true;
         reader.end();

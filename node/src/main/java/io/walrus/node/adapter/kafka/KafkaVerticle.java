@@ -108,6 +108,8 @@ final class KafkaVerticle extends VerticleBase {
             connection.abort(
                     "this node has reached its limit of %d connections (option connectionsMax)"
                             .formatted(shared.options().connectionsMax()));
+        } else {
+            connection.checkShare();
         }
     }
 

@@ -1,5 +1,9 @@
 package io.walrus.node.adapter.tcp;
 
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import io.walrus.protocol.CommandRefused;
 import io.walrus.protocol.Verb;
 import io.walrus.protocol.Refusal;
@@ -32,6 +36,8 @@ final class AuthRequests {
     private final Login login;
     private final Deque<Renewal> early = new ArrayDeque<>(0);
     private Runnable whenExpired = () -> {};
+    private Supplier<Optional<String>> charge = Optional::empty;
+    private Consumer<String> refuseAndClose = why -> {};
     private long timerId = -1;
     private boolean isClosed;
 
@@ -46,6 +52,12 @@ final class AuthRequests {
 
     void whenExpired(Runnable callback) {
         whenExpired = callback;
+    }
+
+    /** Sets the check of a user's share of the connections, and how a refused connection ends. */
+    void chargeWith(Supplier<Optional<String>> check, Consumer<String> ifRefused) {
+        charge = check;
+        refuseAndClose = ifRefused;
     }
 
     /** Starts a batch that has just arrived, if it is a renewal. An AUTH is alone in its batch. */
@@ -79,7 +91,22 @@ final class AuthRequests {
     CompletionStage<Reply> answer(String token) {
         boolean hasStarted = !early.isEmpty() && early.element().token().equals(token);
         return (hasStarted ? early.remove().outcome() : login.authenticate(token))
-                .thenApply(this::replyTo);
+                .thenCompose(this::replyWithinShare);
+    }
+
+    /** The connection is closed first, so that the requests behind the AUTH never start. */
+    private CompletionStage<Reply> replyWithinShare(Login.Outcome outcome) {
+        Optional<String> refusal = outcome.isAccepted() ? charge.get() : Optional.empty();
+        if (refusal.isEmpty()) {
+            return CompletableFuture.completedStage(replyTo(outcome));
+        }
+        var reply = new CompletableFuture<Reply>();
+        context.runOnContext(
+                turn -> {
+                    refuseAndClose.accept(refusal.get());
+                    reply.complete(new Reply.Err(ErrorCode.BUSY, refusal.get()));
+                });
+        return reply;
     }
 
     private Reply replyTo(Login.Outcome outcome) {

@@ -34,12 +34,13 @@ final class LimitedPartitions {
         Optional<String> refusal =
                 gate.refusal("add partitions", List.of(Need.onTopic(Operation.ALTER, topic)));
         if (refusal.isEmpty()) {
-            return plane.grow(topic, parts.count(), List.of()).thenApply(done -> Reply.ok());
+            return plane.grow(topic, parts.count(), List.of(), gate.chargedUser())
+                    .thenApply(done -> Reply.ok());
         }
         Reply forbidden = new Reply.Err(ErrorCode.FORBIDDEN, refusal.get());
         return isPinned(sent)
                 ? CompletableFuture.completedStage(forbidden)
-                : plane.create(new NewTopic(topic, parts.count(), 0))
+                : plane.create(new NewTopic(topic, parts.count(), 0).chargedTo(gate.chargedUser()))
                         .thenCompose(isNew -> plane.partitionCount(topic))
                         .thenApply(count -> count == parts.count() ? Reply.ok() : forbidden);
     }

@@ -1,5 +1,7 @@
 package io.walrus.node.adapter.tcp;
 
+import io.walrus.node.security.access.ConnectionShare;
+import io.walrus.node.security.access.AccessGate;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
@@ -160,20 +162,22 @@ public final class ProtocolVerticle extends VerticleBase {
     private void serve(NetSocket socket) {
         Context context = vertx.getOrCreateContext();
         counts.opened();
+        AccessGate gate = services.access().newGate(port.originOf(socket));
+        var share = new ConnectionShare(gate, () -> options.connectionsMax() - counts.open());
+        var dispatcher = new RequestDispatcher(context, services, gate, true);
         var session =
                 new ClientSession(
                         socket,
                         context,
-                        new RequestDispatcher(
-                                context,
-                                services,
-                                services.access().newGate(port.originOf(socket)),
-                                true),
+                        dispatcher,
                         options,
                         services.memory(),
                         counts,
                         this::checkSoon,
                         clockNanos.getAsLong());
+        dispatcher
+                .logins()
+                .chargeWith(share::charge, why -> session.refuseAndClose(ErrorCode.BUSY, why));
         sessions.add(session);
         checkSoon();
         socket.handler(read -> session.onRead(read, clockNanos.getAsLong()));
@@ -185,6 +189,7 @@ public final class ProtocolVerticle extends VerticleBase {
                 });
         socket.closeHandler(
                 closed -> {
+                    share.close();
                     counts.closed();
                     sessions.remove(session);
                     session.onClosed();
@@ -196,6 +201,8 @@ public final class ProtocolVerticle extends VerticleBase {
                     "this node has reached its limit of "
                             + options.connectionsMax()
                             + " connections");
+        } else {
+            share.charge().ifPresent(why -> session.refuseAndClose(ErrorCode.BUSY, why));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.walrus.node.adapter.tcp;
 
+import io.walrus.node.security.access.DeadLetterRights;
+import io.walrus.protocol.GroupCommand;
 import io.vertx.core.Context;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.TopicKind;
@@ -71,6 +73,11 @@ final class RequestDispatcher {
         @Override
         public boolean isConnected() {
             return !isLeft && batch.allows(command);
+        }
+
+        @Override
+        public String chargedUser() {
+            return gate.chargedUser();
         }
 
         @Override
@@ -259,7 +266,13 @@ final class RequestDispatcher {
                         new Reply.Err(
                                 ErrorCode.FORBIDDEN,
                                 "only nodes of the cluster may send " + command.verb()))
-                : gate.refusal(command);
+                : gate.refusal(command).or(() -> deadLetterRefusal(command));
+    }
+
+    private Optional<Reply> deadLetterRefusal(Command command) {
+        return command.unpinned() instanceof GroupCommand.OfSettings set
+                ? DeadLetterRights.refusal(gate, set.settings(), services.metadata().view())
+                : Optional.empty();
     }
 
     /** Reading does no harm, and helps to find out what happened. PAUSE stores nothing. */

@@ -35,6 +35,7 @@ final class VerbAudit {
                             Verb.FACTOR,
                             Verb.READS,
                             Verb.PARTS,
+                            Verb.CREATE,
                             Verb.GROUPSET,
                             Verb.GROUPKEY,
                             Verb.GROUPDEL,

@@ -42,6 +42,7 @@ public final class ClientRequests {
                     Verb.REPLICAS,
                     Verb.READS,
                     Verb.PARTS,
+                    Verb.CREATE,
                     Verb.KREADERS,
                     Verb.CONFIG);
 
@@ -158,6 +159,11 @@ public final class ClientRequests {
             @Override
             public boolean isConnected() {
                 return requester.isConnected() && partitionCount(topic) == 1;
+            }
+
+            @Override
+            public String chargedUser() {
+                return requester.chargedUser();
             }
 
             @Override

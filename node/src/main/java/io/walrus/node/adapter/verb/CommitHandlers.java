@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.verb;
 
+import io.walrus.node.task.Shares;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
@@ -91,7 +92,8 @@ public final class CommitHandlers implements VerbTable.Feature {
         JsonObject changes = json.getJsonObject("changes", new JsonObject());
         var values = new LinkedHashMap<String, @Nullable String>();
         changes.fieldNames().forEach(name -> values.put(name, changes.getString(name)));
-        return new KafkaGroupSettings.Change(json.getString("group"), values);
+        return new KafkaGroupSettings.Change(
+                json.getString("group"), values, json.getString("user", Shares.EXEMPT));
     }
 
     private static JsonObject parse(Buffer entry) {

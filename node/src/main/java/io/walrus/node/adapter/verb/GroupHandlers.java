@@ -122,7 +122,10 @@ public final class GroupHandlers implements VerbTable.Feature {
                             + letters);
             return;
         }
-        routed.configure(topic, set.group(), call, stepOf(topic, set, call));
+        Groups.refusalOfStart(set.settings().offset())
+                .ifPresentOrElse(
+                        call::refuse,
+                        () -> routed.configure(topic, set.group(), call, stepOf(topic, set, call)));
     }
 
     private void redrive(TopicMetadata topic, GroupCommand.Redrive redrive, Call<Long> call) {

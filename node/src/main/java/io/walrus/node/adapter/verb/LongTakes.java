@@ -1,5 +1,8 @@
 package io.walrus.node.adapter.verb;
 
+import java.util.Optional;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Shares;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.node.operation.wait.Waiters;
 import io.walrus.node.operation.wait.Waiters.Event;
@@ -53,6 +56,7 @@ final class LongTakes {
     private final Map<String, Line> lines = new ConcurrentHashMap<>();
 
     private final AtomicInteger count = new AtomicInteger();
+    private final Shares shares = new Shares(Limit.WAITING_TAKES);
     private final AtomicLong numbers = new AtomicLong();
 
     /**
@@ -76,17 +80,20 @@ final class LongTakes {
 
     /** Replies with entries once there are some; at the time-out, with EMPTY or the last error. */
     void add(GroupCommand.Take take, RoutedRequest request) {
-        if (count.incrementAndGet() > WAITING_MAX) {
+        String user = request.requester().chargedUser();
+        int free = WAITING_MAX - count.incrementAndGet();
+        Optional<String> refusal =
+                free < 0
+                        ? Optional.of(
+                                "this node has reached its limit of %d waiting workers; try again later"
+                                        .formatted(WAITING_MAX))
+                        : shares.tryAdd(user, 1, free);
+        if (refusal.isPresent()) {
             count.decrementAndGet();
-            request.answer()
-                    .accept(
-                            new Reply.Err(
-                                    ErrorCode.BUSY,
-                                    "this node has reached its limit of %d waiting workers; try again later"
-                                            .formatted(WAITING_MAX)));
+            request.answer().accept(new Reply.Err(ErrorCode.BUSY, refusal.get()));
             return;
         }
-        var worker = new Worker(take, request);
+        var worker = new Worker(take, request, user);
         // The first question does not queue: many workers get entries at the same time.
         worker.ask(
                 reply -> {
@@ -120,11 +127,13 @@ final class LongTakes {
         private final long number = numbers.getAndIncrement();
         private final GroupCommand.Take take;
         private final RoutedRequest request;
+        private final String user;
         private final String state;
         private final long deadlineNanos;
         private final Waiters.Waiter waiter = waiters.add(this::leave);
 
-        Worker(GroupCommand.Take take, RoutedRequest request) {
+        Worker(GroupCommand.Take take, RoutedRequest request, String user) {
+            this.user = user;
             this.take = take;
             this.request = request;
             this.state = new GroupTopic(request.pin().foundTopicId(), take.group()).name();
@@ -158,6 +167,7 @@ final class LongTakes {
         void answer(Reply reply) {
             waiter.cancel();
             count.decrementAndGet();
+            shares.remove(user, 1);
             request.answer().accept(reply);
         }
 

@@ -36,8 +36,14 @@ public final class NamedCursorHandlers implements VerbTable.Feature {
                 Command.Cursors.class,
                 ReplyCodecs.VERBATIM,
                 (topic, it) -> cursors.all(topic).thenApply(NamedCursorHandlers::toJson));
-        verbs.onAnyNode(Command.Commit.class, ReplyCodecs.DONE, this::commit);
-        verbs.onAnyNode(Command.Seek.class, ReplyCodecs.DONE, this::seek);
+        verbs.routed(
+                Command.Commit.class,
+                ReplyCodecs.DONE,
+                (topic, it, call) -> call.completeWith(commit(topic, it, call.chargedUser())));
+        verbs.routed(
+                Command.Seek.class,
+                ReplyCodecs.DONE,
+                (topic, it, call) -> call.completeWith(seek(topic, it, call.chargedUser())));
         verbs.onAnyNode(
                 RecordCommand.DeleteCursor.class,
                 ReplyCodecs.DONE,
@@ -45,17 +51,18 @@ public final class NamedCursorHandlers implements VerbTable.Feature {
         verbs.onLeader(RecordCommand.CursorCall.class, PeerCalls.OPTIONAL_PLACE, this::delegated);
     }
 
-    private CompletionStage<Void> commit(TopicMetadata topic, Command.Commit commit) {
+    private CompletionStage<Void> commit(TopicMetadata topic, Command.Commit commit, String user) {
         return cursors.commit(
-                topic, commit.name(), new CursorPosition(commit.segment(), commit.offset()));
+                topic, commit.name(), new CursorPosition(commit.segment(), commit.offset()), user);
     }
 
-    private CompletionStage<Void> seek(TopicMetadata topic, Command.Seek seek) {
+    private CompletionStage<Void> seek(TopicMetadata topic, Command.Seek seek, String user) {
         return cursors.seek(
                 topic,
                 seek.name(),
                 new CursorPosition(seek.segment(), seek.offset()),
-                new CursorPosition(seek.toSegment(), seek.toOffset()));
+                new CursorPosition(seek.toSegment(), seek.toOffset()),
+                user);
     }
 
     private CompletionStage<Optional<CursorPosition>> delegated(

@@ -40,12 +40,11 @@ public final class NativeVerbs {
      */
     public void answer(
             Command command, boolean isPeer, Requester requester, Consumer<Reply> answer) {
-        VerbTable.NodeHandler<Command> unrouted =
-                handlers.table().unroutedHandlerOf(command.verb());
+        VerbTable.Unrouted unrouted = handlers.table().unroutedHandlerOf(command.verb());
         if (unrouted != null) {
             Stages.onComplete(
                     CompletableFuture.completedStage(command)
-                            .thenCompose(sent -> unrouted.answer(sent, isPeer)),
+                            .thenCompose(sent -> unrouted.answer(sent, isPeer, requester)),
                     answer,
                     failure -> answer.accept(Refusals.of(failure)));
         } else if (isPeer) {

@@ -34,8 +34,12 @@ public final class RequestHandlers {
 
     /** Answers one part of a request that covers several partitions. */
     <T> CompletionStage<T> call(Command.OnTopic command, ReplyCodec<T> codec) {
+        return call(command, codec, () -> true);
+    }
+
+    <T> CompletionStage<T> call(Command.OnTopic command, ReplyCodec<T> codec, Requester requester) {
         return router.call(
-                new PeerCall<>(command, codec), table.routeOf(command.verb()), () -> true);
+                new PeerCall<>(command, codec), table.routeOf(command.verb()), requester);
     }
 
     void run(RoutedRequest request) {

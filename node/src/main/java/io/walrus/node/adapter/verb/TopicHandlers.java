@@ -1,5 +1,8 @@
 package io.walrus.node.adapter.verb;
 
+import java.util.List;
+import io.vertx.core.json.JsonObject;
+import io.walrus.node.operation.topic.NewTopic;
 import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.routed.RoutedRemovals;
@@ -42,12 +45,20 @@ public final class TopicHandlers implements VerbTable.Feature {
 
     @Override
     public void register(VerbTable verbs) {
-        verbs.unrouted(
+        verbs.charged(
                 Command.Register.class,
-                (it, isPeer) -> create(it.topic()).thenApply(done -> Reply.ok()));
+                (it, user) -> register(it.topic(), user).thenApply(done -> Reply.ok()));
         verbs.creates(
                 RecordCommand.Partitions.class,
-                it -> changes.admin().setPartitions(it.topic(), it.count()));
+                (it, call) ->
+                        call.completeWith(
+                                changes.admin()
+                                        .setPartitions(
+                                                it.topic(), it.count(), call.chargedUser())));
+        verbs.creates(
+                RecordCommand.Create.class,
+                (it, call) ->
+                        call.as(ReplyCodecs.VERBATIM).completeWith(create(it, call.chargedUser())));
         verbs.onLeader(Command.Roll.class, ReplyCodecs.DONE, this::roll);
         verbs.onAnyNode(
                 Command.Reads.class,
@@ -72,10 +83,25 @@ public final class TopicHandlers implements VerbTable.Feature {
     }
 
     /** A partition cannot be created by its name, but it is no error if it exists. */
-    private CompletionStage<?> create(String topic) {
+    private CompletionStage<?> register(String topic, String user) {
         return TopicName.hasPartition(topic)
                 ? plane.partitionCount(ClientRequests.storedName(topic))
-                : plane.register(topic);
+                : plane.register(topic, user);
+    }
+
+    private CompletionStage<Reply> create(RecordCommand.Create asked, String user) {
+        var topic =
+                new NewTopic(
+                        asked.topic(),
+                        asked.partitions(),
+                        asked.replicas(),
+                        asked.rule().map(RetentionHandlers::rule),
+                        asked.settings(),
+                        List.of(),
+                        user);
+        return changes.admin()
+                .createEdited(topic)
+                .thenApply(matches -> new Reply.Json(JsonObject.of("matches", matches).encode()));
     }
 
     /** Replies when the next segment is open on its leader. An empty segment is kept. */

@@ -65,11 +65,14 @@ public final class TransactionHandlers implements VerbTable.Feature {
 
     @Override
     public void register(VerbTable verbs) {
-        verbs.unrouted(TransactionCommand.Init.class, (it, isPeer) -> init(it));
+        verbs.charged(TransactionCommand.Init.class, this::init);
         verbs.unrouted(TransactionCommand.End.class, (it, isPeer) -> end(it));
         verbs.unrouted(TransactionCommand.Abort.class, (it, isPeer) -> abort(it));
-        verbs.onAnyNode(
-                TransactionCommand.CommitCursor.class, ReplyCodecs.DONE, this::commitCursor);
+        verbs.routed(
+                TransactionCommand.CommitCursor.class,
+                ReplyCodecs.DONE,
+                (topic, it, call) ->
+                        call.completeWith(commitCursor(topic, it, call.chargedUser())));
         verbs.onAnyNode(
                 TransactionCommand.Unfinished.class, ReplyCodecs.VERBATIM, this::unfinished);
         verbs.onLeader(
@@ -84,9 +87,9 @@ public final class TransactionHandlers implements VerbTable.Feature {
         verbs.onLeader(TransactionCommand.Mark.class, ReplyCodecs.DONE, this::mark);
     }
 
-    CompletionStage<Reply> init(TransactionCommand.Init init) {
+    CompletionStage<Reply> init(TransactionCommand.Init init, String user) {
         return transactions
-                .init(init.id(), init.timeoutMillis(), null)
+                .init(init.id(), init.timeoutMillis(), null, user)
                 .thenApply(first -> replyOf(first, false));
     }
 
@@ -104,13 +107,18 @@ public final class TransactionHandlers implements VerbTable.Feature {
 
     /** Everything that could refuse the move is checked now, since the commit cannot fail. */
     CompletionStage<Void> commitCursor(
-            TopicMetadata topic, TransactionCommand.CommitCursor commit) {
+            TopicMetadata topic, TransactionCommand.CommitCursor commit, String user) {
         StoredTopic partition = StoredTopic.of(topic);
         var place = new CursorPosition(commit.segment(), commit.offset());
         CursorPosition kept = place.compareTo(topic.beginning()) < 0 ? topic.beginning() : place;
         Function<Long, CompletionStage<Long>> prepare =
                 offset ->
-                        cursors.prepareCommit(topic, commit.name(), place)
+                        cursors.prepareCommit(
+                                        topic,
+                                        commit.name(),
+                                        place,
+                                        user,
+                                        () -> transactions.checkJoin(commit.producer()))
                                 .thenApply(ready -> offset);
         return plane.offsetOf(partition, kept)
                 .thenCompose(prepare)

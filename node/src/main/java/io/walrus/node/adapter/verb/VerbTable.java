@@ -1,5 +1,7 @@
 package io.walrus.node.adapter.verb;
 
+import java.util.function.BiConsumer;
+import io.walrus.node.task.Requester;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
@@ -15,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,11 +44,17 @@ public final class VerbTable {
         CompletionStage<Reply> answer(C command, boolean isPeer);
     }
 
+    /** The row of a verb that is not routed. */
+    @FunctionalInterface
+    interface Unrouted {
+        CompletionStage<Reply> answer(Command command, boolean isPeer, Requester requester);
+    }
+
     private static final Route<Reply> UNSUPPORTED =
             new Route<>(ReplyCodecs.VERBATIM, ReplySize.SMALL, VerbTable::refuse);
 
     private final Map<Verb, Route<?>> routes = new EnumMap<>(Verb.class);
-    private final Map<Verb, NodeHandler<Command>> unrouted = new EnumMap<>(Verb.class);
+    private final Map<Verb, Unrouted> unrouted = new EnumMap<>(Verb.class);
 
     /** Fails, and with it every test of a node, if a verb about a topic has no row. */
     public void fill(Feature... features) {
@@ -107,17 +114,30 @@ public final class VerbTable {
     }
 
     /** Adds a verb that may create its topic. */
-    <C extends Command.OnTopic> void creates(
-            Class<C> kind, Function<C, CompletionStage<Void>> change) {
-        Route<Void> route =
-                Route.creating(call -> call.completeWith(change.apply(commandOf(kind, call))));
+    <C extends Command.OnTopic> void creates(Class<C> kind, BiConsumer<C, Call<Void>> change) {
+        Route<Void> route = Route.creating(call -> change.accept(commandOf(kind, call), call));
         verbsOf(kind).forEach(verb -> routes.put(verb, route));
     }
 
     /** Adds a verb that runs where it arrives, and is not retried. */
     <C extends Command> void unrouted(Class<C> kind, NodeHandler<C> handler) {
         for (Verb verb : verbsOf(kind)) {
-            unrouted.put(verb, (command, isPeer) -> handler.answer(kind.cast(command), isPeer));
+            unrouted.put(
+                    verb,
+                    (command, isPeer, requester) -> handler.answer(kind.cast(command), isPeer));
+        }
+    }
+
+    /**
+     * Likewise, for a handler that is given the {@linkplain Requester#chargedUser charged user}.
+     */
+    <C extends Command> void charged(
+            Class<C> kind, BiFunction<C, String, CompletionStage<Reply>> handler) {
+        for (Verb verb : verbsOf(kind)) {
+            unrouted.put(
+                    verb,
+                    (command, isPeer, requester) ->
+                            handler.apply(kind.cast(command), requester.chargedUser()));
         }
     }
 
@@ -125,7 +145,7 @@ public final class VerbTable {
         return routes.getOrDefault(verb, UNSUPPORTED);
     }
 
-    @Nullable NodeHandler<Command> unroutedHandlerOf(Verb verb) {
+    @Nullable Unrouted unroutedHandlerOf(Verb verb) {
         return unrouted.get(verb);
     }
 

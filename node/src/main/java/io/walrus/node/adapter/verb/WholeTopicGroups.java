@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.verb;
 
+import io.walrus.node.task.Requester;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
@@ -39,8 +40,10 @@ final class WholeTopicGroups {
 
     private final RequestHandlers handlers;
     private final MetadataService metadata;
+    private final Requester requester;
 
-    WholeTopicGroups(RequestHandlers handlers, MetadataService metadata) {
+    WholeTopicGroups(RequestHandlers handlers, MetadataService metadata, String user) {
+        this.requester = Requester.chargedTo(user);
         this.handlers = handlers;
         this.metadata = metadata;
     }
@@ -109,7 +112,7 @@ final class WholeTopicGroups {
 
     /** Partition 0 may lack the group, unless the request names the group's id there. */
     private <T> CompletionStage<List<T>> askPinned(PinnedCommand pinned, ReplyCodec<T> codec) {
-        CompletionStage<T> first = handlers.call(pinned, codec);
+        CompletionStage<T> first = handlers.call(pinned, codec, requester);
         return (pinned.groupId() == 0 ? ifExists(first) : first.thenApply(Optional::of))
                 .thenCompose(own -> askOthers(pinned, codec, own))
                 // If no partition has the group, the first call has failed, and its error applies.
@@ -124,7 +127,12 @@ final class WholeTopicGroups {
             PinnedCommand pinned, ReplyCodec<T> codec, Optional<T> first) {
         List<TopicMetadata> partitions = partitionsOf(pinned);
         Function<TopicMetadata, CompletionStage<Optional<T>>> ask =
-                one -> ifExists(handlers.call(WholeTopics.pinned(pinned.request(), one), codec));
+                one ->
+                        ifExists(
+                                handlers.call(
+                                        WholeTopics.pinned(pinned.request(), one),
+                                        codec,
+                                        requester));
         return new ConcurrencyLimit(WholeTopics.IN_FLIGHT_MAX)
                 .each(partitions.subList(1, partitions.size()), ask)
                 .thenApply(others -> Stream.concat(Stream.of(first), others.stream()))

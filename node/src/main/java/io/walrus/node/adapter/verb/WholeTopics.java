@@ -39,7 +39,7 @@ final class WholeTopics {
     private final RequestHandlers handlers;
     private final WaitHandlers waits;
     private final MetadataService metadata;
-    private final WholeTopicGroups groups;
+
     private final PartitionTurns readTurns = new PartitionTurns();
 
     WholeTopics(
@@ -48,7 +48,6 @@ final class WholeTopics {
         this.handlers = handlers;
         this.waits = waits;
         this.metadata = metadata;
-        this.groups = new WholeTopicGroups(handlers, metadata);
     }
 
     void answer(Command.OnTopic sent, Requester requester, Consumer<Reply> answer) {
@@ -64,7 +63,7 @@ final class WholeTopics {
                 || (command instanceof Command.Wait wait && wait.isAtSharedCursor())) {
             waits.awaitAny(partitions, router.request(command, requester, answer));
         } else if (WholeTopicGroups.covers(command)) {
-            groups.answer(sent, answer);
+            new WholeTopicGroups(handlers, metadata, requester.chargedUser()).answer(sent, answer);
         } else if (command instanceof Command.Roll
                 || command instanceof RecordCommand.DeleteCursor) {
             Answer.of(answer)

@@ -53,8 +53,8 @@ final class GroupNode implements Groups.Node {
     }
 
     @Override
-    public CompletionStage<Void> register(String topic) {
-        return plane.register(topic);
+    public CompletionStage<Void> register(String topic, String user) {
+        return plane.register(topic, user);
     }
 
     @Override

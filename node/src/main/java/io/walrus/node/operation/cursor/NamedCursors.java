@@ -1,5 +1,7 @@
 package io.walrus.node.operation.cursor;
 
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.WithinShare;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
 import io.walrus.metadata.MetadataCommand;
@@ -92,17 +94,18 @@ public final class NamedCursors {
     }
 
     /** Moves a cursor forward; a majority of the nodes has stored it when the answer comes. */
-    public CompletionStage<Void> commit(TopicMetadata topic, String name, CursorPosition to) {
-        return checked(topic, to).thenCompose(valid -> commit(topic, name, to, ATTEMPTS_MAX));
+    public CompletionStage<Void> commit(
+            TopicMetadata topic, String name, CursorPosition to, String user) {
+        return checked(topic, to).thenCompose(valid -> commit(topic, name, to, user, ATTEMPTS_MAX));
     }
 
     private CompletionStage<Void> commit(
-            TopicMetadata topic, String name, CursorPosition to, int attempts) {
+            TopicMetadata topic, String name, CursorPosition to, String user, int attempts) {
         if (attempts == 0) {
             return contended(name);
         }
         var cursor = Delegation.Cursor.of(topic, name);
-        Supplier<CompletionStage<Void>> again = () -> commit(topic, name, to, attempts - 1);
+        Supplier<CompletionStage<Void>> again = () -> commit(topic, name, to, user, attempts - 1);
         Optional<Delegation> held = Delegation.of(metadata.view(), cursor);
         if (held.isPresent()) {
             return held.get().covers(topic, to) && StoredTopic.of(topic).isIn(metadata.view())
@@ -110,7 +113,7 @@ public final class NamedCursors {
                     : delegations.release(held.get()).thenCompose(ended -> again.get());
         }
         var move = new MetadataCommand.CommitCursor(topic.name(), topic.id(), name, to);
-        return metadata.propose(move)
+        return metadata.propose(charged(topic, name, user, move))
                 .thenCompose(
                         outcome -> {
                             if (outcome instanceof Outcome.Applied applied && applied.changed()) {
@@ -142,25 +145,37 @@ public final class NamedCursors {
                                         perhapsStored(Refusals.from(failure))));
     }
 
-    /** Checks the place for a later commit, and creates the cursor at the start if it is new. */
+    /**
+     * Checks the place for a later commit, and creates the cursor at the start if it is new.
+     *
+     * @param mayCommit fails if the commit would be refused, which must not leave a new cursor
+     *     behind
+     */
     public CompletionStage<Void> prepareCommit(
-            TopicMetadata topic, String name, CursorPosition to) {
+            TopicMetadata topic,
+            String name,
+            CursorPosition to,
+            String user,
+            Supplier<CompletionStage<?>> mayCommit) {
         return bounds.strictRefusal(
                         StoredTopic.of(topic).knownIn(metadata.view()).orElse(topic), to)
                 .thenCompose(
                         refusal ->
                                 refusal.isPresent()
                                         ? Refusals.failed(refusal.get())
-                                        : createIfNew(topic, name));
+                                        : createIfNew(topic, name, user, mayCommit));
     }
 
-    private CompletionStage<Void> createIfNew(TopicMetadata topic, String name) {
+    private CompletionStage<Void> createIfNew(
+            TopicMetadata topic, String name, String user, Supplier<CompletionStage<?>> mayCommit) {
         if (topic.namedCursors().containsKey(name)) {
             return CompletableFuture.completedStage(null);
         }
-        return metadata.propose(
-                        new MetadataCommand.CommitCursor(
-                                topic.name(), topic.id(), name, topic.beginning()))
+        var create =
+                new MetadataCommand.CommitCursor(topic.name(), topic.id(), name, topic.beginning());
+        return mayCommit
+                .get()
+                .thenCompose(allowed -> metadata.propose(charged(topic, name, user, create)))
                 .thenApply(
                         outcome ->
                                 moved(topic, name, outcome, "TXCURSOR")
@@ -174,11 +189,14 @@ public final class NamedCursors {
 
     /** Moves a cursor from a given position to another one, back as well. */
     public CompletionStage<Void> seek(
-            TopicMetadata topic, String name, CursorPosition from, CursorPosition to) {
+            TopicMetadata topic, String name, CursorPosition from, CursorPosition to, String user) {
         var move = new MetadataCommand.MoveCursor(topic.name(), topic.id(), name, from, to);
         var cursor = Delegation.Cursor.of(topic, name);
         return checked(topic, to)
-                .thenCompose(valid -> releaseAndPropose(cursor, move, ATTEMPTS_MAX))
+                .thenCompose(
+                        valid ->
+                                releaseAndPropose(
+                                        cursor, charged(topic, name, user, move), ATTEMPTS_MAX))
                 .thenCompose(outcome -> settled(moved(topic, name, outcome, "SEEK")));
     }
 
@@ -213,6 +231,13 @@ public final class NamedCursors {
                                         ? Refusals.caughtUp(metadata)
                                                 .thenCompose(current -> again.get())
                                         : CompletableFuture.completedStage(outcome));
+    }
+
+    private MetadataCommand charged(
+            TopicMetadata topic, String name, String user, MetadataCommand move) {
+        return topic.namedCursors().containsKey(name)
+                ? move
+                : WithinShare.of(metadata.view(), user, ClusterMetadata.NAMED_CURSORS_MAX, move);
     }
 
     private CompletionStage<Void> checked(TopicMetadata topic, CursorPosition to) {

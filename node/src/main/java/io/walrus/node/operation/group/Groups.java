@@ -54,7 +54,7 @@ public final class Groups {
     /** What groups use of their node. */
     public interface Node extends CoordinatorNode {
 
-        CompletionStage<Void> register(String topic);
+        CompletionStage<Void> register(String topic, String user);
 
         /** Asks the coordinator of a group in another partition for its state. */
         CompletionStage<GroupReport> report(StoredTopic partition, String group);
@@ -141,6 +141,15 @@ public final class Groups {
     private CompletionStage<GroupCoordinator> coordinator(TopicMetadata own, StoredTopic topic) {
         String name = GroupTopic.of(own.name()).orElseThrow().group();
         return terms.coordinator(own, new Machine(new GroupOfTopic(topic, name, own.id())));
+    }
+
+    /**
+     * Returns why no group can start at this offset of a segment. Ask before creating its topic.
+     */
+    public static Optional<RefusedException> refusalOfStart(long offset) {
+        return offset > PackedPlace.OFFSET_MAX
+                ? Optional.of(PackedPlace.tooLarge(offset))
+                : Optional.empty();
     }
 
     /** Wakes the groups whose topics have changed, and notes them for the monitor. */
@@ -475,7 +484,7 @@ public final class Groups {
                     store,
                     metadata::view,
                     new CheckedEntries(node.records(topic), metadata, topic),
-                    new NodeDeadLetters(node, metadata, runtime.replicas(), topic.name()),
+                    new NodeDeadLetters(node, metadata, runtime.replicas(), topic.name(), own),
                     memory,
                     work,
                     participants,

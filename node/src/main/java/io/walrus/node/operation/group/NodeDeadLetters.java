@@ -1,5 +1,7 @@
 package io.walrus.node.operation.group;
 
+import io.walrus.node.task.Shares;
+import io.walrus.metadata.TopicMetadata;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.operation.append.AppendResult;
@@ -31,8 +33,16 @@ final class NodeDeadLetters implements DeadLetters {
     private final StateReplicas replicas;
     private final String source;
 
+    /** The topic of the group's state, whose creator is charged for the topic of its letters. */
+    private final String own;
+
     NodeDeadLetters(
-            Groups.Node node, MetadataService metadata, StateReplicas replicas, String source) {
+            Groups.Node node,
+            MetadataService metadata,
+            StateReplicas replicas,
+            String source,
+            String own) {
+        this.own = own;
         this.node = node;
         this.metadata = metadata;
         this.replicas = replicas;
@@ -81,7 +91,8 @@ final class NodeDeadLetters implements DeadLetters {
         if (find(topic).isPresent()) {
             return CompletableFuture.completedStage(null);
         }
-        return node.register(topic)
+        String user = metadata.view().topic(own).map(TopicMetadata::creator).orElse(Shares.EXEMPT);
+        return node.register(topic, user)
                 .thenCompose(
                         created ->
                                 replicas.initDeadLetters(

@@ -10,22 +10,26 @@ import io.walrus.protocol.ErrorCode;
  */
 final class PackedPlace {
 
-    private static final long OFFSET_MAX = 0xFFFF_FFFFL;
+    static final long OFFSET_MAX = 0xFFFF_FFFFL;
 
     private PackedPlace() {}
 
     static long of(int segment, long offset) {
         if (offset > OFFSET_MAX) {
-            throw new RefusedException(
-                    ErrorCode.BAD_REQUEST,
-                    "a group supports offsets up to %d within a segment, got %d"
-                            .formatted(OFFSET_MAX, offset));
+            throw tooLarge(offset);
         }
         return (long) segment << Integer.SIZE | offset;
     }
 
     static long of(CursorPosition place) {
         return of(place.segment(), place.offset());
+    }
+
+    static RefusedException tooLarge(long offset) {
+        return new RefusedException(
+                ErrorCode.BAD_REQUEST,
+                "a group supports offsets up to %d within a segment, got %d"
+                        .formatted(OFFSET_MAX, offset));
     }
 
     static CursorPosition position(long place) {

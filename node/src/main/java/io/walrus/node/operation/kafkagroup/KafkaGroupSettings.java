@@ -1,5 +1,8 @@
 package io.walrus.node.operation.kafkagroup;
 
+import java.util.Optional;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Shares;
 import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
@@ -30,12 +33,12 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
     static final int GROUPS_MAX = 2_000;
 
     /** New values for some configs of a group. A null value deletes its config. */
-    public record Change(String group, Map<String, @Nullable String> values) {
+    public record Change(String group, Map<String, @Nullable String> values, String user) {
 
-        public static Change of(String group, List<KafkaGroupRecord.Config> configs) {
+        public static Change of(String group, List<KafkaGroupRecord.Config> configs, String user) {
             var values = new LinkedHashMap<String, @Nullable String>();
             configs.forEach(config -> values.put(config.name(), config.value()));
-            return new Change(group, values);
+            return new Change(group, values, user);
         }
     }
 
@@ -58,6 +61,7 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
                         before ->
                                 store(
                                         group,
+                                        stored.chargedFor(group, change.user()),
                                         changesIn(change.values(), group, state),
                                         stored,
                                         metadata))
@@ -81,6 +85,7 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
     /** A coordinator of 0.2.0 would drop the configs, so the level keeps such nodes out. */
     private static CompletionStage<Void> store(
             String group,
+            String user,
             List<KafkaGroupRecord> changes,
             StoredOffsets stored,
             MetadataService metadata) {
@@ -94,6 +99,7 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
                     "at most %d groups in one partition of the offsets topic can have configs; delete the configs of unused groups"
                             .formatted(GROUPS_MAX));
         }
+        requireShare(group, user, stored.state());
         return Upgrades.require(metadata, FeatureLevel.RECOVERY)
                 .thenCompose(
                         outcome -> {
@@ -102,7 +108,22 @@ public record KafkaGroupSettings(Map<String, String> configs, List<String> topic
                                         Refusals.ofNewFeature(
                                                 outcome, "it is safe to repeat the request"));
                             }
+                            stored.recordCreator(group, user);
                             return stored.write(changes);
                         });
+    }
+
+    private static void requireShare(String group, String user, OffsetsState state) {
+        List<String> configured = state.groupsWithConfigs();
+        long held = configured.stream().map(state::creatorOf).filter(user::equals).count();
+        Optional<String> excess =
+                Shares.refusal(
+                        Limit.KAFKA_GROUP_CONFIGS,
+                        user,
+                        held + 1,
+                        GROUPS_MAX - configured.size() - 1L);
+        if (excess.isPresent() && !configured.contains(group)) {
+            throw new RefusedException(ErrorCode.AT_LIMIT, excess.get());
+        }
     }
 }

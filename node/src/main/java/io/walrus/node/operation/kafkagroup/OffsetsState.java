@@ -1,5 +1,7 @@
 package io.walrus.node.operation.kafkagroup;
 
+import java.util.function.ToLongFunction;
+import io.walrus.node.task.Shares;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.CommittedOffset;
 import io.walrus.internal.KafkaGroupFormat;
@@ -30,11 +32,15 @@ public final class OffsetsState {
     /** The heap that an item needs besides its content, here and in Kafka's coordinator. */
     private static final int ITEM_BYTES = 500;
 
+    private static final int CREATOR_BYTES = 150;
+
     private static final class Group {
         /** In the order of their last change, as in a log that Kafka has compacted. */
         final Map<Buffer, KafkaGroupRecord.Membership> membership = new LinkedHashMap<>();
 
         final Map<String, Map<Integer, CommittedOffset>> offsetsByTopic = new LinkedHashMap<>();
+
+        long bytes;
     }
 
     /** Rebuilds the state from the entries of one segment, ignoring an unfinished last change. */
@@ -65,6 +71,9 @@ public final class OffsetsState {
     /** Apart from the groups, because a config neither creates a group nor ends with it. */
     private final Map<String, Map<String, String>> configsByGroup = new LinkedHashMap<>();
 
+    /** Apart from the groups, because members use memory before their group is stored. */
+    private final Map<String, String> creators = new LinkedHashMap<>();
+
     private final PendingOffsets pending = new PendingOffsets(OffsetsState::bytesOf);
     private long bytes;
 
@@ -75,6 +84,10 @@ public final class OffsetsState {
             pending.apply(record).forEach(this::applyToGroup);
             if (record instanceof KafkaGroupRecord.Config config) {
                 configure(config);
+            } else if (record instanceof KafkaGroupRecord.Creator creator) {
+                forgetCreator(creator.group());
+                creators.put(creator.group(), creator.user());
+                bytes += bytesOfCreator(creator.group(), creator.user());
             } else if (!(record instanceof KafkaGroupRecord.Pending
                     || record instanceof KafkaGroupRecord.Ended)) {
                 applyToGroup(record);
@@ -85,9 +98,12 @@ public final class OffsetsState {
     private void applyToGroup(KafkaGroupRecord record) {
         Group group = groups.computeIfAbsent(record.group(), name -> new Group());
         KafkaGroupRecord replaced = apply(group, record);
-        bytes += bytesOf(record) - (replaced == null ? 0 : bytesOf(replaced));
+        long added = bytesOf(record) - (replaced == null ? 0 : bytesOf(replaced));
+        bytes += added;
+        group.bytes += added;
         if (group.membership.isEmpty() && group.offsetsByTopic.isEmpty()) {
             groups.remove(record.group());
+            forgetCreatorIfUnused(record.group());
         }
     }
 
@@ -99,6 +115,58 @@ public final class OffsetsState {
         configsByGroup.compute(
                 config.group(),
                 (group, before) -> configs.isEmpty() ? null : Collections.unmodifiableMap(configs));
+        forgetCreatorIfUnused(config.group());
+    }
+
+    /** Returns the user whose {@linkplain Shares share} a group counts towards. */
+    public synchronized String creatorOf(String group) {
+        return creators.getOrDefault(group, Shares.EXEMPT);
+    }
+
+    /**
+     * Returns the heap that each user's groups need, and forgets the creators of the groups that
+     * were never stored and need none.
+     *
+     * @param unstored returns what a group needs besides this state
+     */
+    public synchronized Map<String, Long> bytesByCreator(ToLongFunction<String> unstored) {
+        var byUser = new HashMap<String, Long>();
+        for (String name : List.copyOf(creators.keySet())) {
+            String user = creatorOf(name);
+            long live = unstored.applyAsLong(name);
+            Group group = groups.get(name);
+            long stored =
+                    (group == null ? 0 : group.bytes) + (long) ITEM_BYTES * configsOf(name).size();
+            byUser.merge(user, live + stored + bytesOfCreator(name, user), Long::sum);
+            if (live == 0) {
+                forgetCreatorIfUnused(name);
+            }
+        }
+        for (KafkaGroupRecord record : pending.records()) {
+            byUser.merge(
+                    creatorOf(record.group()),
+                    bytesOf(((KafkaGroupRecord.Pending) record).offset()),
+                    Long::sum);
+        }
+        byUser.remove(Shares.EXEMPT);
+        return byUser;
+    }
+
+    private void forgetCreatorIfUnused(String group) {
+        if (!groups.containsKey(group)
+                && !configsByGroup.containsKey(group)
+                && pending.topicsOf(group).isEmpty()) {
+            forgetCreator(group);
+        }
+    }
+
+    private void forgetCreator(String group) {
+        String user = creators.remove(group);
+        bytes -= user == null ? 0 : bytesOfCreator(group, user);
+    }
+
+    private static long bytesOfCreator(String group, String user) {
+        return CREATOR_BYTES + 2L * (group.length() + user.length());
     }
 
     /** Returns the record that this one replaces. */
@@ -176,6 +244,7 @@ public final class OffsetsState {
                                 (name, value) ->
                                         records.add(
                                                 new KafkaGroupRecord.Config(group, name, value))));
+        creators.forEach((group, user) -> records.add(new KafkaGroupRecord.Creator(group, user)));
         records.addAll(pendingRecords());
         return records;
     }

@@ -1,5 +1,7 @@
 package io.walrus.node.operation.kafkagroup;
 
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.node.task.Shares;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.CommittedOffset;
 import io.walrus.internal.KafkaGroupFormat;
@@ -94,6 +96,30 @@ public final class StoredOffsets implements Coordinator {
      */
     public CompletionStage<Void> write(List<KafkaGroupRecord> change) {
         return flushed(queue(change));
+    }
+
+    /**
+     * Returns whose share a user's request counts towards, which is that of the group's creator.
+     */
+    public String chargedFor(String group, String user) {
+        if (user.equals(Shares.EXEMPT)
+                || ports.metadata().view().featureLevel() < FeatureLevel.OWNERSHIP) {
+            return Shares.EXEMPT;
+        }
+        String creator = state.creatorOf(group);
+        return creator.equals(Shares.EXEMPT) ? user : creator;
+    }
+
+    /**
+     * Makes the {@linkplain #chargedFor charged user} the creator of a group that has none. Unlike
+     * other changes, this takes effect at once. If it cannot be stored, the term ends.
+     */
+    public void recordCreator(String group, String user) {
+        if (!user.equals(Shares.EXEMPT) && state.creatorOf(group).equals(Shares.EXEMPT)) {
+            List<KafkaGroupRecord> change = List.of(new KafkaGroupRecord.Creator(group, user));
+            state.apply(change);
+            var unused = write(change);
+        }
     }
 
     /** Returns the producer's transaction; see {@link Enlistments#enlist}. */

@@ -1,5 +1,9 @@
 package io.walrus.node.operation.routed;
 
+import java.util.Optional;
+import io.walrus.node.task.Shares;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Requester;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.group.Groups;
@@ -64,6 +68,7 @@ public final class LongPolls {
     private final Waiters waiters;
     private final Scheduler clock;
     private final AtomicInteger placeCount = new AtomicInteger();
+    private final Shares shares = new Shares(Limit.WAITING_READS);
 
     public LongPolls(
             EntryProbe probe,
@@ -89,7 +94,7 @@ public final class LongPolls {
         }
         LongPoll poll = pollOf(call.request(), () -> false);
         poll.add(place, error -> {});
-        call.finishWith(startWithinLimit(poll).thenApply(LongPolls::hasEntry));
+        call.finishWith(startWithinLimit(poll, call.requester()).thenApply(LongPolls::hasEntry));
     }
 
     /**
@@ -107,7 +112,7 @@ public final class LongPolls {
             rollover.hurry(name);
             poll.add(place, error -> outcomes.ended(name, Verb.WAIT.name(), dueNanos, error));
         }
-        return startWithinLimit(poll);
+        return startWithinLimit(poll, request.requester());
     }
 
     /**
@@ -167,15 +172,24 @@ public final class LongPolls {
         return (double) placeCount.get() / PLACES_MAX;
     }
 
-    private CompletionStage<List<Found>> startWithinLimit(LongPoll poll) {
+    private CompletionStage<List<Found>> startWithinLimit(LongPoll poll, Requester requester) {
         int places = poll.placeCount();
-        if (placeCount.addAndGet(places) <= PLACES_MAX) {
-            return poll.start(() -> placeCount.addAndGet(-places));
+        String user = requester.chargedUser();
+        int free = PLACES_MAX - placeCount.addAndGet(places);
+        Optional<String> refusal =
+                free < 0
+                        ? Optional.of(
+                                "this node has reached its limit of %d waiting requests; try again later"
+                                        .formatted(PLACES_MAX))
+                        : shares.tryAdd(user, places, free);
+        if (refusal.isPresent()) {
+            placeCount.addAndGet(-places);
+            return Refusals.failed(ErrorCode.BUSY, refusal.get());
         }
-        placeCount.addAndGet(-places);
-        return Refusals.failed(
-                ErrorCode.BUSY,
-                "this node has reached its limit of %d waiting requests; try again later"
-                        .formatted(PLACES_MAX));
+        return poll.start(
+                () -> {
+                    shares.remove(user, places);
+                    placeCount.addAndGet(-places);
+                });
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.node.operation.routed;
 
+import io.walrus.node.task.Shares;
 import io.walrus.client.OffsetRange;
 import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.metadata.CursorPosition;
@@ -213,10 +214,10 @@ public final class RoutedDataPlane implements DataPlane {
     }
 
     @Override
-    public CompletionStage<Void> register(String topic) {
+    public CompletionStage<Void> register(String topic, String user) {
         return router.call(
                 PeerCalls.register(topic),
-                Route.creating(call -> call.completeWith(changes.register(topic))),
+                Route.creating(call -> call.completeWith(changes.register(topic, user))),
                 () -> true);
     }
 
@@ -226,8 +227,9 @@ public final class RoutedDataPlane implements DataPlane {
     }
 
     @Override
-    public CompletionStage<Void> grow(String topic, int count, List<Placement> assigned) {
-        return changes.admin().grow(topic, count, assigned);
+    public CompletionStage<Void> grow(
+            String topic, int count, List<Placement> assigned, String user) {
+        return changes.admin().grow(topic, count, assigned, user);
     }
 
     @Override
@@ -288,8 +290,11 @@ public final class RoutedDataPlane implements DataPlane {
 
     @Override
     public CompletionStage<KafkaGroupSettings> kafkaGroupConfigs(
-            StoredTopic offsetsPartition, String group, List<KafkaGroupRecord.Config> configs) {
-        var change = KafkaGroupSettings.Change.of(group, configs);
+            StoredTopic offsetsPartition,
+            String group,
+            List<KafkaGroupRecord.Config> configs,
+            String user) {
+        var change = KafkaGroupSettings.Change.of(group, configs, user);
         return router.call(
                 offsetsPartition,
                 PeerCalls.kafkaGroupConfigs(offsetsPartition.name(), change),
@@ -310,7 +315,7 @@ public final class RoutedDataPlane implements DataPlane {
         return router.onAnyNode(
                 partition,
                 PeerCalls.commitCursor(partition.name(), name, to),
-                topic -> local().named.commit(topic, name, to));
+                topic -> local().named.commit(topic, name, to, Shares.EXEMPT));
     }
 
     private Operations local() {

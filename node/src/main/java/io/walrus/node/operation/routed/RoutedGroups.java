@@ -1,5 +1,7 @@
 package io.walrus.node.operation.routed;
 
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.Shares;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
@@ -70,7 +72,7 @@ public final class RoutedGroups {
     /** Likewise, for a step that stores settings, which creates the group's own topic first. */
     public <T> void configure(TopicMetadata topic, String group, Call<T> call, Step<T> step) {
         var attempt = new Attempt<>(topic, group, call, step);
-        attempt.whenKnown(attempt::toCoordinator, () -> attempt.create(false));
+        attempt.whenKnown(attempt::toCoordinator, attempt::createIfAllFit);
     }
 
     /**
@@ -147,7 +149,8 @@ public final class RoutedGroups {
         }
 
         void ask() {
-            whenKnown(this::toCoordinator, () -> ifInherited(() -> create(true)));
+            whenKnown(
+                    this::toCoordinator, () -> ifInherited(() -> create(true, inheritedCreator())));
         }
 
         /** A group may just have been created on another node. */
@@ -175,9 +178,31 @@ public final class RoutedGroups {
             }
         }
 
-        void create(boolean inherits) {
+        /** Partition 0 comes first, so a refusal there leaves the group in no partition. */
+        void createIfAllFit() {
+            ClusterMetadata view = metadata.view();
+            String user = call.chargedUser();
+            long lacking =
+                    view.partitionsOf(topic.name()).stream()
+                            .filter(
+                                    one ->
+                                            view.topic(new GroupTopic(one.id(), group).name())
+                                                    .isEmpty())
+                            .count();
+            Optional<RefusedException> refusal =
+                    lacking > 1 ? changes.refusalToAdd((int) lacking, user) : Optional.empty();
+            refusal.ifPresentOrElse(call::refuse, () -> create(false, user));
+        }
+
+        private String inheritedCreator() {
+            return InheritedGroups.inFirstPartition(metadata.view(), topic, group)
+                    .map(TopicMetadata::creator)
+                    .orElse(Shares.EXEMPT);
+        }
+
+        void create(boolean inherits, String user) {
             Stages.onComplete(
-                    changes.register(ownName), created -> onCreated(inherits), call::refuse);
+                    changes.register(ownName, user), created -> onCreated(inherits), call::refuse);
         }
 
         private void onCreated(boolean inherits) {

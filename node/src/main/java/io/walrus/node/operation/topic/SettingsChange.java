@@ -101,24 +101,47 @@ public final class SettingsChange {
     /** Returns the commands for CONFIG, in which the policy {@code compact} is an opt-in. */
     public static List<MetadataCommand> editing(
             ClusterMetadata view, TopicMetadata topic, Map<String, String> edits) {
-        Map<String, String> wanted = new TreeMap<>(topic.settings());
+        Edited next = edit(topic.settings(), topic.retention(), edits);
+        return commands(view, topic, next.settings(), next.rule());
+    }
+
+    /** Returns a new topic as CONFIG would leave it, given its settings as the edits. */
+    static NewTopic edited(NewTopic asked) {
+        Edited next = edit(Map.of(), asked.retention(), asked.settings());
+        return new NewTopic(
+                asked.name(),
+                asked.partitions(),
+                asked.replicas(),
+                next.rule(),
+                next.settings(),
+                asked.assigned(),
+                asked.user());
+    }
+
+    private record Edited(SortedMap<String, String> settings, Optional<RetentionRule> rule) {}
+
+    private static Edited edit(
+            Map<String, String> current,
+            Optional<RetentionRule> retention,
+            Map<String, String> edits) {
+        Map<String, String> wanted = new TreeMap<>(current);
         wanted.putAll(edits);
         if ("true".equals(edits.get(TopicSettings.REMOTE_STORAGE))) {
             startTiering(wanted);
         }
         edits.keySet().forEach(name -> wanted.remove(name, ""));
-        Optional<RetentionRule> rule =
-                TopicSettings.isCompacted(wanted) ? topic.retention() : ownRuleOf(topic);
+        Optional<RetentionRule> own = retention.map(set -> set.meantFor(current));
+        Optional<RetentionRule> rule = TopicSettings.isCompacted(wanted) ? retention : own;
         boolean optsIn = TopicSettings.isCompacted(edits);
-        if (optsIn && TopicSettings.isCompacted(topic.settings())) {
-            wanted.put(CLEANUP_POLICY, topic.settings().get(CLEANUP_POLICY));
-        } else if (optsIn && ownRuleOf(topic).filter(RetentionRule::isLimited).isPresent()) {
+        if (optsIn && TopicSettings.isCompacted(current)) {
+            wanted.put(CLEANUP_POLICY, current.get(CLEANUP_POLICY));
+        } else if (optsIn && own.filter(RetentionRule::isLimited).isPresent()) {
             wanted.put(CLEANUP_POLICY, "compact,delete");
         } else if (optsIn && rule.isEmpty()) {
             // The cluster's rule would remove the only record of a key that is rarely written.
             rule = Optional.of(RetentionRule.EVERYTHING);
         }
-        return commands(view, topic, stored(topic.settings(), wanted, optsIn), rule);
+        return new Edited(stored(current, wanted, optsIn), rule);
     }
 
     private static void startTiering(Map<String, String> wanted) {

@@ -1,5 +1,6 @@
 package io.walrus.node.operation.topic;
 
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -68,6 +69,7 @@ public final class TopicAdmin {
                 topic.replicas(),
                 List.of(),
                 topic.assigned(),
+                topic.user(),
                 placements ->
                         new CreatePartitionedTopic(
                                 topic.name(),
@@ -79,35 +81,78 @@ public final class TopicAdmin {
     }
 
     /**
+     * Creates a topic whose settings have the meaning that CONFIG gives them. Returns false, and
+     * changes nothing, if it exists without something that was asked for.
+     */
+    public CompletionStage<Boolean> createEdited(NewTopic asked) {
+        return find(asked.name())
+                .thenCompose(
+                        known -> {
+                            try {
+                                return known.isPresent()
+                                        ? CompletableFuture.completedStage(
+                                                matches(known.get(), asked))
+                                        : createWithoutUpgrade(SettingsChange.edited(asked));
+                            } catch (IllegalArgumentException invalid) {
+                                return badRequest(invalid);
+                            }
+                        });
+    }
+
+    /** The client falls back to separate requests, which may need a lower feature level. */
+    private CompletionStage<Boolean> createWithoutUpgrade(NewTopic topic) {
+        int level = metadata.view().featureLevel();
+        if (level < FeatureLevel.RECORDS) {
+            return Refusals.failed(
+                    ErrorCode.UNSUPPORTED,
+                    "CREATE needs feature level %d, but the cluster is at level %d; use REGISTER"
+                            .formatted(FeatureLevel.RECORDS, level));
+        }
+        CompletionStage<Boolean> created =
+                create(topic, SettingsChange.ofNewTopic(topic.settings()));
+        return topic.replicas() == 0
+                ? created
+                : created.thenCompose(isNew -> changes.awaitReplicas().thenApply(set -> isNew));
+    }
+
+    private boolean matches(TopicMetadata topic, NewTopic asked) {
+        return topic.partitions() >= asked.partitions()
+                && (asked.replicas() == 0 || asked.replicas() == topic.replicas())
+                && (asked.retention().isEmpty() || asked.retention().equals(topic.retention()))
+                && SettingsChange.editing(metadata.view(), topic, asked.settings()).isEmpty();
+    }
+
+    /**
      * Raises the number of a topic's partitions to {@code count}.
      *
      * @param assigned the placement of each new partition, or empty to leave them to the cluster
      */
-    public CompletionStage<Void> grow(String topic, int count, List<Placement> assigned) {
+    public CompletionStage<Void> grow(
+            String topic, int count, List<Placement> assigned, String user) {
         try {
             requireBetween("partitions", 1, count, TopicName.PARTITIONS_MAX);
         } catch (IllegalArgumentException invalid) {
             return badRequest(invalid);
         }
-        return grow(topic, count, assigned, ATTEMPTS_MAX).thenAccept(done -> {});
+        return grow(topic, count, assigned, user, ATTEMPTS_MAX).thenAccept(done -> {});
     }
 
     /** Creates the topic, or adds partitions if it exists. */
-    public CompletionStage<Void> setPartitions(String topic, int count) {
+    public CompletionStage<Void> setPartitions(String topic, int count, String user) {
         // A single partition needs no new feature level, so it leaves a downgrade possible.
         CompletionStage<Boolean> isComplete =
                 count == 1
-                        ? changes.register(topic).thenApply(done -> false)
-                        : create(new NewTopic(topic, count, 0));
+                        ? changes.register(topic, user).thenApply(done -> false)
+                        : create(new NewTopic(topic, count, 0).chargedTo(user));
         return isComplete.thenCompose(
                 done ->
                         done
                                 ? CompletableFuture.completedStage(null)
-                                : grow(topic, count, List.of()));
+                                : grow(topic, count, List.of(), user));
     }
 
     private CompletionStage<Boolean> grow(
-            String topic, int count, List<Placement> assigned, int attemptsLeft) {
+            String topic, int count, List<Placement> assigned, String user, int attemptsLeft) {
         if (attemptsLeft == 0) {
             return contended(topic);
         }
@@ -116,11 +161,15 @@ public final class TopicAdmin {
                         known ->
                                 known.isEmpty()
                                         ? Refusals.failed(Reply.Err.unknownTopic(topic))
-                                        : grow(known.get(), count, assigned, attemptsLeft));
+                                        : grow(known.get(), count, assigned, user, attemptsLeft));
     }
 
     private CompletionStage<Boolean> grow(
-            TopicMetadata topic, int count, List<Placement> assigned, int attemptsLeft) {
+            TopicMetadata topic,
+            int count,
+            List<Placement> assigned,
+            String user,
+            int attemptsLeft) {
         int added = count - topic.partitions();
         if (added == 0) {
             return CompletableFuture.completedStage(false);
@@ -140,9 +189,10 @@ public final class TopicAdmin {
                 topic.replicas(),
                 metadata.view().partitionsOf(topic.name()),
                 assigned,
+                user,
                 placements ->
                         new AddPartitions(topic.name(), topic.id(), topic.partitions(), placements),
-                () -> grow(topic.name(), count, assigned, attemptsLeft - 1));
+                () -> grow(topic.name(), count, assigned, user, attemptsLeft - 1));
     }
 
     /** Catches up first, because another node may just have created, grown or deleted the topic. */
@@ -165,9 +215,10 @@ public final class TopicAdmin {
             int replicas,
             List<TopicMetadata> existing,
             List<Placement> assigned,
+            String user,
             Function<List<Placement>, MetadataCommand> command,
             Supplier<CompletionStage<Boolean>> ifOutdated) {
-        Optional<RefusedException> refusal = changes.refusalToAdd(added);
+        Optional<RefusedException> refusal = changes.refusalToAdd(added, user);
         if (refusal.isPresent()) {
             return CompletableFuture.failedStage(refusal.get());
         }
@@ -182,8 +233,11 @@ public final class TopicAdmin {
                                 existing);
         CompletionStage<Outcome> proposed =
                 assigned.isEmpty()
-                        ? changes.proposeWithLeader(leader -> command.apply(spread.apply(leader)))
-                        : Upgrades.propose(metadata, command.apply(assigned));
+                        ? changes.proposeWithLeader(
+                                leader ->
+                                        changes.charged(user, command.apply(spread.apply(leader))))
+                        : Upgrades.propose(
+                                metadata, changes.charged(user, command.apply(assigned)));
         return proposed.thenCompose(
                 outcome -> isOutdated(outcome) ? ifOutdated.get() : resultOf(outcome));
     }

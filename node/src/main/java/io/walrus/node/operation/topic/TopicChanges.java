@@ -1,5 +1,9 @@
 package io.walrus.node.operation.topic;
 
+import java.util.stream.Collectors;
+import io.walrus.node.task.Shares;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.WithinShare;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.LeaderRotation;
 import io.walrus.metadata.MetadataCommand;
@@ -65,6 +69,11 @@ public final class TopicChanges {
     /** The topics that REGISTER is creating through this node, which count towards the limit. */
     private final Set<String> registering = ConcurrentHashMap.newKeySet();
 
+    /** The partitions of each user in one version of the metadata. */
+    private record Census(long version, Map<String, Long> byCreator) {}
+
+    private volatile Census census = new Census(-1, Map.of());
+
     public TopicChanges(
             MetadataService metadata,
             Supplier<Set<Integer>> liveNodes,
@@ -92,22 +101,22 @@ public final class TopicChanges {
      * Creates a topic; succeeds if it exists. A topic that this node still shows may just have been
      * deleted on another one, so the node first catches up with the metadata.
      */
-    public CompletionStage<Void> register(String topic) {
+    public CompletionStage<Void> register(String topic, String user) {
         return isKnown(topic)
                 ? Refusals.caughtUp(metadata)
                         .thenCompose(
                                 current ->
                                         isKnown(topic)
                                                 ? CompletableFuture.completedStage(null)
-                                                : create(topic))
-                : create(topic);
+                                                : create(topic, user))
+                : create(topic, user);
     }
 
     /**
      * The limit is checked against the metadata on this node, so topics that other nodes create at
      * the same moment may exceed it.
      */
-    Optional<RefusedException> refusalToAdd(int partitions) {
+    public Optional<RefusedException> refusalToAdd(int partitions, String user) {
         ClusterMetadata view = metadata.view();
         int count = TopicKind.countedIn(view);
         if (partitions > topicsMax - count - registering.size()) {
@@ -125,19 +134,54 @@ public final class TopicChanges {
                             "the cluster has %d topics and this node's limit is %d%s; delete some topics, or restart the node with a higher --topics-max"
                                     .formatted(count, topicsMax, counted)));
         }
+        Optional<String> excess = excessOf(view, user, partitions);
+        if (excess.isPresent()) {
+            return excess.map(why -> new RefusedException(ErrorCode.AT_LIMIT, why));
+        }
         return liveNodes.get().isEmpty()
                 ? Optional.of(Reason.NO_LIVE_NODE.refusal("no node is live yet; try again"))
                 : Optional.empty();
     }
 
-    private CompletionStage<Void> create(String topic) {
+    /** The metadata decides this again, but a refusal here costs no proposal. */
+    private Optional<String> excessOf(ClusterMetadata view, String user, int added) {
+        int used = TopicKind.countedIn(view) + added;
+        if (user.equals(Shares.EXEMPT)
+                || view.featureLevel() < FeatureLevel.OWNERSHIP
+                || WithinShare.allows(used, topicsMax - used)) {
+            return Optional.empty();
+        }
+        Census known = census;
+        if (known.version() != view.version()) {
+            known =
+                    new Census(
+                            view.version(),
+                            view.topics().values().stream()
+                                    .collect(
+                                            Collectors.groupingBy(
+                                                    TopicMetadata::creator,
+                                                    Collectors.counting())));
+            census = known;
+        }
+        return Shares.refusal(
+                Limit.TOPICS,
+                user,
+                known.byCreator().getOrDefault(user, 0L) + added,
+                topicsMax - used);
+    }
+
+    MetadataCommand charged(String user, MetadataCommand creation) {
+        return WithinShare.of(metadata.view(), user, topicsMax, creation);
+    }
+
+    private CompletionStage<Void> create(String topic, String user) {
         Optional<RefusedException> refusal =
-                registering.contains(topic) ? Optional.empty() : refusalToAdd(1);
+                registering.contains(topic) ? Optional.empty() : refusalToAdd(1, user);
         if (refusal.isPresent()) {
             return CompletableFuture.failedStage(refusal.get());
         }
         registering.add(topic);
-        return proposeWithLeader(leader -> creation(topic, leader))
+        return proposeWithLeader(leader -> charged(user, creation(topic, leader)))
                 .whenComplete((value, failure) -> registering.remove(topic))
                 .thenCompose(outcome -> registered(topic, outcome));
     }
@@ -290,10 +334,11 @@ public final class TopicChanges {
     }
 
     private CompletionStage<Void> setReplicas(MetadataCommand.SetReplicas set) {
-        return apply(List.of(set))
-                .thenCompose(
-                        applied ->
-                                rolloverCheck.await(this::areAllReplicated, ROLLOVER_MILLIS_MAX));
+        return apply(List.of(set)).thenCompose(applied -> awaitReplicas());
+    }
+
+    CompletionStage<Void> awaitReplicas() {
+        return rolloverCheck.await(this::areAllReplicated, ROLLOVER_MILLIS_MAX);
     }
 
     /** Whether the leaders have rolled over, so that the client's next ack comes from two disks. */

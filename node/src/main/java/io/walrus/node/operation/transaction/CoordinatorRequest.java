@@ -1,5 +1,7 @@
 package io.walrus.node.operation.transaction;
 
+import io.walrus.node.task.Shares;
+import java.util.Objects;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
@@ -26,9 +28,19 @@ public sealed interface CoordinatorRequest {
     /** Matches whichever transaction an epoch has. */
     long ANY = 0;
 
-    record Init(String id, int timeoutMillis, @Nullable TransactionalProducer expected)
-            implements CoordinatorRequest {}
+    /** An exempt user is omitted, because version 0.4.0 refuses the field. */
+    record Init(
+            String id,
+            int timeoutMillis,
+            @Nullable TransactionalProducer expected,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String user)
+            implements CoordinatorRequest {
+        public Init {
+            user = Objects.requireNonNullElse(user, Shares.EXEMPT);
+        }
+    }
 
+    /** Without participants, this only checks that one could be added. */
     record Join(TransactionalProducer producer, List<Participant> participants, boolean adds)
             implements CoordinatorRequest {}
 

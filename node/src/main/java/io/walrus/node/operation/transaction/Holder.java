@@ -1,5 +1,8 @@
 package io.walrus.node.operation.transaction;
 
+import io.walrus.node.task.Shares;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.Objects;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.ErrorCode;
@@ -16,12 +19,21 @@ import java.util.function.LongSupplier;
  * @param endings the latest outcome of this holder and of a few before it, oldest first. A commit
  *     whose reply was lost must not be reported as failed because its producer has since been
  *     fenced
+ * @param user who last initialized the id; exempt below {@link FeatureLevel#OWNERSHIP}
  */
 record Holder(
-        TransactionalProducer producer, int timeoutMillis, long usedMillis, List<Ending> endings)
+        TransactionalProducer producer,
+        int timeoutMillis,
+        long usedMillis,
+        List<Ending> endings,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) String user)
         implements TransactionRecord {
 
     private static final int ENDINGS_MAX = 7;
+
+    Holder {
+        user = Objects.requireNonNullElse(user, Shares.EXEMPT);
+    }
 
     /** How an epoch's latest transaction ended. */
     enum Result {
@@ -58,7 +70,8 @@ record Holder(
                         producer,
                         timeoutMillis,
                         usedMillis,
-                        endings.stream().map(Ending::withoutLoss).toList())
+                        endings.stream().map(Ending::withoutLoss).toList(),
+                        user)
                 : this;
     }
 
@@ -86,20 +99,22 @@ record Holder(
                 producer,
                 timeoutMillis,
                 nowMillis,
-                List.copyOf(kept.subList(Math.max(0, kept.size() - ENDINGS_MAX), kept.size())));
+                List.copyOf(kept.subList(Math.max(0, kept.size() - ENDINGS_MAX), kept.size())),
+                user);
     }
 
     /**
      * Closes the current epoch for a new start, and keeps all outcomes if it fences their producer.
      */
-    Holder restarted(boolean fences, int nextTimeoutMillis, long nowMillis) {
+    Holder restarted(boolean fences, int nextTimeoutMillis, String nextUser, long nowMillis) {
         Holder closed = fences ? allFenced() : this;
         closed = endingOf(producer).isPresent() ? closed : closed.ended(0, Result.NONE, nowMillis);
         return new Holder(
                 producer,
                 nextTimeoutMillis,
                 nowMillis,
-                (fences ? closed.allFenced() : closed).endings);
+                (fences ? closed.allFenced() : closed).endings,
+                nextUser);
     }
 
     /** Kafka's clients never expect the highest epoch, so the producer id changes before it. */
@@ -108,7 +123,7 @@ record Holder(
                 producer.epoch() < Short.MAX_VALUE - 1
                         ? producer.at(producer.epoch() + 1)
                         : new TransactionalProducer(producer.id(), newProducerId.getAsLong(), 0);
-        return new Holder(next, timeoutMillis, usedMillis, endings);
+        return new Holder(next, timeoutMillis, usedMillis, endings, user);
     }
 
     /** Explains why a producer has no open transaction. */
@@ -140,6 +155,7 @@ record Holder(
                 producer,
                 timeoutMillis,
                 usedMillis,
-                endings.stream().map(Ending::asFenced).toList());
+                endings.stream().map(Ending::asFenced).toList(),
+                user);
     }
 }

@@ -1,5 +1,9 @@
 package io.walrus.node.operation.transaction;
 
+import java.util.function.ToIntFunction;
+import java.util.Collection;
+import io.walrus.node.task.Shares;
+import io.walrus.metadata.WithinShare;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.operation.transaction.Holder.Ending;
 import io.walrus.node.operation.transaction.Holder.Result;
@@ -75,13 +79,14 @@ final class TransactionRules {
         Holder holder = state.holder(init.id()).orElse(null);
         long now = clockMillis.getAsLong();
         if (holder == null) {
-            makeRoomForId(now);
+            makeRoomForId(init.user());
             return put(
                     new Holder(
                             new TransactionalProducer(init.id(), newProducerId(), 0),
                             init.timeoutMillis(),
                             now,
-                            List.of()));
+                            List.of(),
+                            init.user()));
         }
         TransactionalProducer expected = init.expected();
         if (expected != null && !expected.equals(holder.producer())) {
@@ -96,7 +101,7 @@ final class TransactionRules {
                         .map(open -> decide(open, Result.ABORTED))
                         .orElse(holder);
         return put(
-                idle.restarted(expected == null, init.timeoutMillis(), now)
+                idle.restarted(expected == null, init.timeoutMillis(), init.user(), now)
                         .inNextEpoch(this::newProducerId));
     }
 
@@ -107,6 +112,10 @@ final class TransactionRules {
             throw holder.refusalOf(producer);
         }
         Optional<Unfinished> open = state.openOf(producer);
+        if (join.participants().isEmpty()) {
+            requireRoom(holder.user(), open, 1);
+            return CoordinatorRequest.ANY;
+        }
         List<Participant> missing =
                 join.participants().stream()
                         .filter(one -> open.isEmpty() || !open.get().includes(one))
@@ -120,7 +129,7 @@ final class TransactionRules {
                     "the producer %s has no open transaction that includes this partition; add the partition first"
                             .formatted(producer));
         }
-        requireRoom(open, missing.size());
+        requireRoom(holder.user(), open, missing.size());
         long number = open.map(Unfinished::number).orElseGet(() -> begin(holder));
         change(
                 new Joined(
@@ -233,7 +242,7 @@ final class TransactionRules {
                 .ended(open.number(), result, clockMillis.getAsLong());
     }
 
-    private void requireRoom(Optional<Unfinished> open, int added) {
+    private void requireRoom(String user, Optional<Unfinished> open, int added) {
         int size = open.map(one -> one.participants.size()).orElse(0) + added;
         if (size > PARTICIPANTS_MAX) {
             throw new RefusedException(
@@ -252,6 +261,36 @@ final class TransactionRules {
                                     state.unfinished().size(),
                                     state.participantCount()));
         }
+        if (open.isEmpty()) {
+            requireShare(user, UNFINISHED_MAX, state.unfinished().size(), 1, one -> 1);
+        }
+        requireShare(
+                user,
+                ALL_PARTICIPANTS_MAX,
+                state.participantCount(),
+                added,
+                one -> one.participants.size());
+    }
+
+    private void requireShare(
+            String user, int limit, int used, int added, ToIntFunction<Unfinished> size) {
+        int free = limit - used - added;
+        if (WithinShare.allows(used + added, free)) {
+            return;
+        }
+        int held =
+                state.unfinished().stream()
+                        .filter(
+                                one ->
+                                        state.holder(one.id())
+                                                .map(Holder::user)
+                                                .equals(Optional.of(user)))
+                        .mapToInt(size)
+                        .sum();
+        Optional<String> excess = Shares.refusal(Limit.TRANSACTIONS, user, held + added, free);
+        if (excess.isPresent()) {
+            throw new RefusedException(ErrorCode.AT_LIMIT, excess.get());
+        }
     }
 
     /** Idle ids do not count, because they make room for new ones. */
@@ -264,38 +303,64 @@ final class TransactionRules {
                     (double) one.participants.size() / PARTICIPANTS_MAX,
                     "transaction " + one.number());
         }
-        long idle = idleIds(clockMillis.getAsLong() - IDLE_MILLIS_MIN).count();
+        long idle = idleAmong(state.holders(), IDLE_MILLIS_MIN).count();
         usages.add(Limit.TRANSACTIONAL_IDS, (double) (state.holders().size() - idle) / IDS_MAX);
     }
 
     /** Ids are forgotten only here, since only new ones make the state grow. */
-    private void makeRoomForId(long nowMillis) {
-        idleIds(nowMillis - EXPIRY_MILLIS)
+    private void makeRoomForId(String user) {
+        idleAmong(state.holders(), EXPIRY_MILLIS)
                 .limit(EXPIRED_AT_ONCE_MAX)
                 .toList()
-                .forEach(id -> change(new Forgotten(id)));
-        if (state.holders().size() >= IDS_MAX) {
-            long before = nowMillis - IDLE_MILLIS_MIN;
-            String oldest =
-                    idleIds(before)
-                            .filter(TransactionalProducer::isAnonymous)
-                            .findFirst()
-                            .or(() -> idleIds(before).findFirst())
-                            .orElseThrow(
-                                    () ->
-                                            new RefusedException(
-                                                    ErrorCode.AT_LIMIT,
-                                                    "a coordinator can have %d transactional ids, and all were used in the last five minutes; reuse ids, or try again later"
-                                                            .formatted(IDS_MAX)));
-            change(new Forgotten(oldest));
+                .forEach(this::forget);
+        Optional<String> refusal = refusalOfId(user, List.of());
+        if (refusal.isEmpty()) {
+            return;
+        }
+        // A user that has most of the ids must not displace the fixed ids of others.
+        Collection<Holder> own = state.holdersOf(user);
+        boolean hasMost = !user.equals(Shares.EXEMPT) && own.size() > IDS_MAX / 2;
+        List<Holder> idle =
+                Stream.concat(
+                                idleAmong(state.anonymousHolders(), IDLE_MILLIS_MIN),
+                                idleAmong(hasMost ? own : state.holders(), IDLE_MILLIS_MIN))
+                        .distinct()
+                        .limit(2)
+                        .toList();
+        if (!idle.isEmpty() && refusalOfId(user, idle.subList(0, 1)).isEmpty()) {
+            forget(idle.get(0));
+        } else if (idle.size() == 2) {
+            // Two for one restores the room for other users gradually.
+            idle.forEach(this::forget);
+        } else {
+            throw new RefusedException(ErrorCode.AT_LIMIT, refusal.get());
         }
     }
 
-    private Stream<String> idleIds(long beforeMillis) {
-        return state.holders().stream()
-                .filter(one -> one.usedMillis() < beforeMillis)
-                .map(one -> one.producer().id())
-                .filter(id -> state.unfinishedOf(id).isEmpty());
+    private Optional<String> refusalOfId(String user, List<Holder> forgotten) {
+        int free = IDS_MAX - state.holders().size() + forgotten.size() - 1;
+        long held =
+                state.holdersOf(user).size()
+                        + 1L
+                        - forgotten.stream().filter(one -> one.user().equals(user)).count();
+        return free < 0
+                ? Optional.of(
+                        "a coordinator can have %d transactional ids, and all were used in the last five minutes; reuse ids, or try again later"
+                                .formatted(IDS_MAX))
+                : Shares.refusal(Limit.TRANSACTIONAL_IDS, user, held, free);
+    }
+
+    /** A time from a clock that was ahead is skipped, because idle holders may follow it. */
+    private Stream<Holder> idleAmong(Collection<Holder> oldestFirst, long idleMillis) {
+        long now = clockMillis.getAsLong();
+        return oldestFirst.stream()
+                .filter(one -> one.usedMillis() <= now)
+                .takeWhile(one -> one.usedMillis() < now - idleMillis)
+                .filter(one -> state.unfinishedOf(one.producer().id()).isEmpty());
+    }
+
+    private void forget(Holder holder) {
+        change(new Forgotten(holder.producer().id()));
     }
 
     /** An odd factor scatters the numbers among the random ids of other producers. */

@@ -96,8 +96,7 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
         }
     }
 
-    /** The one that has been idle the longest comes first. */
-    private final Map<String, Holder> holders = new LinkedHashMap<>();
+    private final Holders holders = new Holders();
 
     private final Map<Long, Unfinished> byNumber = new LinkedHashMap<>();
     private final Map<String, List<Unfinished>> byId = new HashMap<>();
@@ -122,8 +121,7 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
 
     void apply(TransactionRecord change) {
         if (change instanceof Holder holder) {
-            holders.remove(holder.producer().id());
-            holders.put(holder.producer().id(), holder);
+            holders.put(holder);
         } else if (change instanceof Forgotten forgotten) {
             holders.remove(forgotten.id());
         } else if (change instanceof Begun begun) {
@@ -211,7 +209,7 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
 
     /** Returns the records that rebuild this state. */
     List<TransactionRecord> snapshot() {
-        var records = new ArrayList<TransactionRecord>(holders.values());
+        var records = new ArrayList<TransactionRecord>(holders.all());
         for (Unfinished commit : recentCommits.values()) {
             records.addAll(commit.records());
             records.add(new Finished(commit.number()));
@@ -234,11 +232,19 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
     }
 
     Optional<Holder> holder(String id) {
-        return Optional.ofNullable(holders.get(id));
+        return holders.find(id);
     }
 
     Collection<Holder> holders() {
-        return holders.values();
+        return holders.all();
+    }
+
+    Collection<Holder> anonymousHolders() {
+        return holders.anonymous();
+    }
+
+    Collection<Holder> holdersOf(String user) {
+        return holders.of(user);
     }
 
     Optional<Unfinished> find(long number) {

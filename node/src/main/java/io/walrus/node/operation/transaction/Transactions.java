@@ -1,5 +1,6 @@
 package io.walrus.node.operation.transaction;
 
+import io.walrus.node.task.Shares;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
@@ -91,10 +92,14 @@ public final class Transactions implements Participants.Coordinators {
      *
      * @param expected null to fence the holder, or the caller's last epoch to continue as the
      *     holder
+     * @param user whose {@linkplain Shares share} the id and its transactions count towards
      */
     public CompletionStage<TransactionalProducer> init(
-            String id, int timeoutMillis, @Nullable TransactionalProducer expected) {
-        var init = new CoordinatorRequest.Init(id, timeoutMillis, expected);
+            String id, int timeoutMillis, @Nullable TransactionalProducer expected, String user) {
+        boolean isCharged = metadata.view().featureLevel() >= FeatureLevel.OWNERSHIP;
+        var init =
+                new CoordinatorRequest.Init(
+                        id, timeoutMillis, expected, isCharged ? user : Shares.EXEMPT);
         return prepare()
                 .thenCompose(
                         ready ->
@@ -114,6 +119,11 @@ public final class Transactions implements Participants.Coordinators {
                         .map(join -> call(producer, join, Long.class))
                         .toList();
         return Stages.allFailFast(joined).thenAccept(numbers -> {});
+    }
+
+    /** Fails if the producer could not add a participant now. */
+    public CompletionStage<?> checkJoin(TransactionalProducer producer) {
+        return call(producer, new CoordinatorRequest.Join(producer, List.of(), true), Long.class);
     }
 
     /** Fails with {@code BAD_REQUEST} if the topic has not joined and may not. */

@@ -1,5 +1,7 @@
 package io.walrus.node.security.access;
 
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Shares;
 import io.walrus.metadata.AccessPolicy;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -29,6 +31,7 @@ public final class AccessControl {
     private final Supplier<PeerSecurity> peers;
     private final Supplier<LoginChecks> loginChecks;
     private final AuditLog audit = new AuditLog();
+    private final Shares connections = new Shares(Limit.CONNECTIONS);
     private volatile AccessRules rules = new AccessRules(Tokens.open(), AccessPolicy.NONE);
 
     /** The first two suppliers return the same object for as long as its content is unchanged. */
@@ -92,6 +95,10 @@ public final class AccessControl {
 
     public AuditLog audit() {
         return audit;
+    }
+
+    Shares connections() {
+        return connections;
     }
 
     LoginChecks loginChecks() {

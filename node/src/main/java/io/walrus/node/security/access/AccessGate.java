@@ -1,5 +1,6 @@
 package io.walrus.node.security.access;
 
+import io.walrus.node.task.Shares;
 import io.walrus.metadata.Acl;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.Acl.Resource;
@@ -172,6 +173,13 @@ public final class AccessGate {
     /** Returns whether the connection may manage the cluster's nodes, users and ACLs. */
     public boolean mayAdministerAll() {
         return mayOnCluster(Operation.ALTER);
+    }
+
+    /** Returns the user whose {@linkplain Shares share} of a limit the connection uses. */
+    public String chargedUser() {
+        Identity identity = login.identity();
+        boolean isOpen = identity.source() == Identity.Source.NONE && !control.rules().isEnforced();
+        return isOpen || mayAdministerAll() ? Shares.EXEMPT : identity.user();
     }
 
     /**

@@ -92,6 +92,11 @@ public final class AccessRules {
                 : acls.rightsOf(principal, host, usesUnguarded);
     }
 
+    /** Returns whether a user may write a topic although no rule allows it anything on another. */
+    boolean hasWriterOutside(String topic, String other) {
+        return acls.hasWriterOutside(topic, other);
+    }
+
     /** Returns a user's verifier or a decoy. A user of the file hides one of the policy. */
     public ScramVerifier verifierOf(String user, Mechanism mechanism) {
         ScramVerifier ofFile = tokens.verifierOf(user, mechanism, policy);

@@ -83,6 +83,21 @@ final class AclIndex {
         return new Indexed(principal, host, usesUnguarded);
     }
 
+    /** See {@link AccessRules#hasWriterOutside}. */
+    boolean hasWriterOutside(String topic, String other) {
+        Predicate<Acl> isOutside =
+                acl ->
+                        acl.permission() == Permission.ALLOW
+                                && acl.covers(Operation.WRITE)
+                                && !allowsAnything(acl.principal(), other);
+        return byResource.getOrDefault(Resource.TOPIC, NO_PATTERNS).find(topic, isOutside) != null;
+    }
+
+    private boolean allowsAnything(String principal, String topic) {
+        var key = new Key(principal, Resource.TOPIC, Permission.ALLOW);
+        return byKey.getOrDefault(key, NO_PATTERNS).find(topic, acl -> true) != null;
+    }
+
     private final class Indexed implements Rights {
         private final String principal;
         private final String host;

@@ -20,7 +20,6 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.LossCommand;
-import io.walrus.protocol.Partition;
 import io.walrus.protocol.PreviewCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -91,7 +90,7 @@ final class VerbRights {
 
     private static List<Need> needsOf(Command command, Rights rights) {
         return switch (command.verb()) {
-            case REGISTER -> topic(CREATE, command);
+            case REGISTER, CREATE -> topic(CREATE, command);
             // The dispatcher limits a client that has only one of these rights to its half of the
             // verb.
             case PARTS ->
@@ -163,8 +162,7 @@ final class VerbRights {
     /** The default topic belongs to the group, so that a consumer's ACLs suffice to create both. */
     private static List<Need> deadLetters(GroupCommand.Set set, Rights rights) {
         String letters = set.deadLetters();
-        boolean isDefault =
-                letters.equals(Partition.of(set.topic()).topic() + "." + set.group() + ".dead");
+        boolean isDefault = DeadLetterRights.isDefault(set);
         return Stream.of(onTopic(WRITE, letters), onTopic(CREATE, letters))
                 .filter(need -> !isDefault || need.isDeniedBy(rights))
                 .toList();

@@ -39,7 +39,8 @@ class KafkaFuzzTest {
     private static final class Session implements FrameReader.Owner {
         private final NodeMemory memory = new NodeMemory(4 << 20, 1 << 10, System::nanoTime);
         private final RequestLimits limits = new RequestLimits(4 << 10, 1 << 10);
-        private final Authentication authentication = new Authentication(AccessGate.trusted());
+        private final Authentication authentication =
+                new Authentication(AccessGate.trusted(), () -> 1);
         private final FrameReader reader =
                 new FrameReader(this, limits, memory, new MemoryOwner(), Runnable::run);
         private final RequestRunner runner =

@@ -372,7 +372,7 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
     }
 
     @Override
-    public CompletionStage<Void> register(String topic) {
+    public CompletionStage<Void> register(String topic, String user) {
         create(topic);
         return CompletableFuture.completedStage(null);
     }

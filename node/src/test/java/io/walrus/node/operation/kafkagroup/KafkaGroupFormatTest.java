@@ -60,6 +60,20 @@ final class KafkaGroupFormatTest {
     }
 
     @Test
+    void creatorIsStoredAsInTheGoldenFileAndEndsWithItsGroup() throws IOException {
+        var creator = new KafkaGroupRecord.Creator("g", "u");
+        List<Buffer> golden = golden("group-creator-1.hex");
+        var replay = new OffsetsState.Replay();
+        golden.forEach(replay::add);
+        OffsetsState state = replay.state().orElseThrow();
+
+        assertThat(KafkaGroupFormat.encode(List.of(creator))).isEqualTo(golden);
+        assertThat(state.records()).containsExactly(creator);
+        state.apply(List.of(new KafkaGroupRecord.Config("g", "a", null)));
+        assertThat(state.bytes()).isZero();
+    }
+
+    @Test
     void transactionsAreWrittenAndReadAsInTheGoldenFile() throws IOException {
         var open = new KafkaGroupRecord.Pending(8, offset(0, 42));
         List<KafkaGroupRecord> change =

@@ -1,5 +1,6 @@
 package io.walrus.node.operation.topic;
 
+import io.walrus.node.task.Shares;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.MetadataCommand;
@@ -44,7 +45,7 @@ class TopicChangesTest {
 
     private List<Integer> leadersOf(int topics) {
         for (int i = 0; i < topics; i++) {
-            changes.register("topic-" + metadata.proposed().size())
+            changes.register("topic-" + metadata.proposed().size(), Shares.EXEMPT)
                     .thenApply(done -> Reply.ok())
                     .exceptionally(Refusals::of)
                     .thenAccept(replies::add);

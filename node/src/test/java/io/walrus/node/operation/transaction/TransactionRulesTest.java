@@ -1,5 +1,9 @@
 package io.walrus.node.operation.transaction;
 
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
+import io.walrus.node.operation.transaction.participant.TransactionJson;
+import io.walrus.node.task.Shares;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -46,7 +50,7 @@ class TransactionRulesTest {
 
         assertRefused(ErrorCode.FENCED, () -> join(next));
         assertRefused(ErrorCode.FENCED, () -> end(next, false));
-        assertRefused(ErrorCode.FENCED, () -> rules.init(new Init("id", 1, next)));
+        assertRefused(ErrorCode.FENCED, () -> rules.init(new Init("id", 1, next, Shares.EXEMPT)));
     }
 
     @Test
@@ -79,14 +83,14 @@ class TransactionRulesTest {
         assertRefused(ErrorCode.ABORTED, () -> join(producer));
         assertRefused(ErrorCode.ABORTED, () -> end(producer, true));
         assertThat(end(producer, false))
-                .isEqualTo(rules.init(new Init("id", 1, producer)))
+                .isEqualTo(rules.init(new Init("id", 1, producer, Shares.EXEMPT)))
                 .isEqualTo(producer.at(1));
     }
 
     @Test
     void producerIdChangesWhenTheEpochsRunOut() {
         TransactionalProducer last = init("id").at(Short.MAX_VALUE - 1);
-        state.apply(new Holder(last, 1, 0, List.of()));
+        state.apply(new Holder(last, 1, 0, List.of(), Shares.EXEMPT));
         join(last);
 
         TransactionalProducer next = end(last, true);
@@ -236,8 +240,62 @@ class TransactionRulesTest {
                 .allMatch(one -> one.number() > repeated.number());
     }
 
+    @Test
+    void userLeavesATenthOfTheTransactions() {
+        IntStream.range(0, 900).forEach(i -> join(initAs("stats", "id-" + i)));
+        TransactionalProducer further = initAs("stats", "further");
+
+        assertRefused(ErrorCode.AT_LIMIT, () -> join(further));
+        join(initAs("shop", "shop"));
+        IntStream.range(0, 99).forEach(i -> join(init("admin-" + i)));
+    }
+
+    @Test
+    void userWithMostIdsDisplacesOnlyItsOwn() {
+        initAs("shop", "quiet");
+        nowMillis += 600_000;
+        IntStream.range(0, 8_999).forEach(i -> initAs("stats", "id-" + i));
+
+        assertRefused(ErrorCode.AT_LIMIT, () -> initAs("stats", "further"));
+        initAs("shop", "new");
+        nowMillis += 600_000;
+        initAs("stats", "further");
+        assertThat(state.holder("quiet")).isPresent();
+        assertThat(state.holder("id-0")).isEmpty();
+    }
+
+    @Test
+    void idsExpireBehindOneFromAClockThatWasAhead() {
+        nowMillis = Long.MAX_VALUE / 10_000;
+        init("ahead");
+        nowMillis = 1_000;
+        init("old");
+        nowMillis += TimeUnit.DAYS.toMillis(8);
+        init("new");
+        assertThat(state.holder("old")).isEmpty();
+    }
+
+    @Test
+    void userOfAnIdKeepsItsFormatAndIsOmittedIfExempt() throws IOException {
+        List<TransactionRecord> change =
+                List.of(new Holder(new TransactionalProducer("id", 7, 0), 1, 2, List.of(), "shop"));
+        try (var in = getClass().getResourceAsStream("holder-level-11.json")) {
+            Buffer golden =
+                    Buffer.buffer(
+                            "\1" + new String(in.readAllBytes(), StandardCharsets.UTF_8).strip());
+            assertThat(TransactionRecord.encode(change, FeatureLevel.OWNERSHIP)).isEqualTo(golden);
+            assertThat(TransactionRecord.decode(golden)).isEqualTo(change);
+        }
+        assertThat(TransactionJson.encode(new Init("id", 1, null, Shares.EXEMPT)).toString())
+                .doesNotContain("user");
+    }
+
+    private TransactionalProducer initAs(String user, String id) {
+        return rules.init(new Init(id, 60_000, null, user));
+    }
+
     private TransactionalProducer init(String id) {
-        return rules.init(new Init(id, 60_000, null));
+        return rules.init(new Init(id, 60_000, null, Shares.EXEMPT));
     }
 
     private long join(TransactionalProducer producer) {

@@ -45,6 +45,7 @@ final class PortTest {
     private final Vertx vertx = Vertx.vertx();
     private final List<MemberThreads> threads = new ArrayList<>();
     private final List<MemberPort> ports = new ArrayList<>();
+    private final List<String> refusedCallers = new CopyOnWriteArrayList<>();
     private final Map<String, MemberPolicy.Access> accesses = new ConcurrentHashMap<>();
     private final List<String> foreignMembers = new CopyOnWriteArrayList<>();
     private MemberPort server;
@@ -122,6 +123,7 @@ final class PortTest {
     @Test
     void wrongSecretIsRefusedBeforeAnythingIsHeard() {
         assertFails(port("two", "c", "other"), "echo", PortException.Kind.NOT_SENT, "secret");
+        assertThat(refusedCallers).contains("127.0.0.1");
     }
 
     @Test
@@ -310,7 +312,11 @@ final class PortTest {
     }
 
     private MemberPort port(String storeId, String clusterId, String secret) {
-        return port(storeId, clusterId, new PortSecurity(secret, Optional.empty()));
+        return port(
+                storeId,
+                clusterId,
+                new PortSecurity(
+                        secret, Optional.empty(), (host, why) -> refusedCallers.add(host)));
     }
 
     private MemberPort port(String storeId, String clusterId, PortSecurity security) {

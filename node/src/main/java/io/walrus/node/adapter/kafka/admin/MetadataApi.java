@@ -154,14 +154,18 @@ final class MetadataApi {
                 new ConcurrencyLimit(RequestParts.CONCURRENT_MAX)
                         .each(
                                 toCreate,
-                                name -> create(name).thenAccept(error -> errors.put(name, error)));
+                                name ->
+                                        create(name, request)
+                                                .thenAccept(error -> errors.put(name, error)));
         return RequestParts.onEventLoop(request, created.thenApply(all -> errors));
     }
 
     /** Returns the error to report if the topic does not exist afterwards. */
-    private CompletionStage<Errors> create(String name) {
+    private CompletionStage<Errors> create(String name, KafkaRequest request) {
         return services.dataPlane()
-                .create(new NewTopic(name, services.options().partitions(), 0))
+                .create(
+                        new NewTopic(name, services.options().partitions(), 0)
+                                .chargedTo(request.rights().chargedUser()))
                 .thenApply(isNew -> Errors.LEADER_NOT_AVAILABLE)
                 .exceptionally(
                         failure ->

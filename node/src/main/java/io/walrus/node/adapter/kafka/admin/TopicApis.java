@@ -138,7 +138,8 @@ final class TopicApis {
                                                 replicas,
                                                 retention,
                                                 settings,
-                                                place(assignment))))
+                                                place(assignment),
+                                                calls.rights().chargedUser())))
                 .thenAccept(
                         isCreated -> {
                             if (!isCreated) {
@@ -215,7 +216,11 @@ final class TopicApis {
         }
         return calls.call(
                         plane ->
-                                plane.grow(asked.name(), asked.count(), place(assignment))
+                                plane.grow(
+                                                asked.name(),
+                                                asked.count(),
+                                                place(assignment),
+                                                calls.rights().chargedUser())
                                         .thenApply(grown -> false)
                                         .exceptionallyCompose(
                                                 Refusals.orElse(Reason.FEWER_PARTITIONS, true)))

@@ -68,6 +68,11 @@ public final class KafkaRights {
         return gate;
     }
 
+    /** See {@link AccessGate#chargedUser}. */
+    public String chargedUser() {
+        return gate.chargedUser();
+    }
+
     public boolean isToken() {
         return gate.isToken();
     }

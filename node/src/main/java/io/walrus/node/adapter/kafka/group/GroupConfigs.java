@@ -207,7 +207,8 @@ public final class GroupConfigs {
             TopicMetadata own, String group, List<KafkaGroupRecord.Config> changes) {
         return cluster.call(
                 plane ->
-                        plane.kafkaGroupConfigs(StoredTopic.of(own), group, changes)
+                        plane.kafkaGroupConfigs(
+                                        StoredTopic.of(own), group, changes, rights.chargedUser())
                                 .thenApply(Optional::of)
                                 .exceptionallyCompose(
                                         Refusals.orElse(Reason.PEER_TOO_OLD, Optional.empty())));

@@ -1,5 +1,7 @@
 package io.walrus.node.adapter.kafka.group;
 
+import java.util.Optional;
+import java.util.function.Supplier;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import java.util.List;
@@ -56,18 +58,23 @@ final class MemberApis {
             throw Errors.INVALID_SESSION_TIMEOUT.exception();
         }
         long bytes = sizeOf(request) + (long) ITEM_BYTES * data.protocols().size();
-        requireRoom(shard, request, bytes, data.memberId().isEmpty());
+        requireRoom(shard, request, data.groupId(), bytes, data.memberId().isEmpty());
         List<String> topics = Subscriptions.requestedBy(data);
         if (!request.rights().mayOnGroup(Operation.READ, data.groupId(), () -> topics)) {
             // Clients do not expect TOPIC_AUTHORIZATION_FAILED here.
             throw request.rights().refusalOnGroup(Operation.READ, data.groupId());
         }
-        CompletionStage<JoinGroupResponseData> joined =
-                shard.await(
-                        response ->
-                                shard.kafka().classicGroupJoin(request.context(), data, response));
+        Supplier<CompletionStage<JoinGroupResponseData>> join =
+                () ->
+                        shard.await(
+                                response ->
+                                        shard.kafka()
+                                                .classicGroupJoin(
+                                                        request.context(), data, response));
+        CompletionStage<JoinGroupResponseData> joined = shard.tasks().joining(data.groupId(), join);
         return shard.memory()
                 .reserve(
+                        data.groupId(),
                         bytes + (long) ITEM_BYTES * topics.size(),
                         shard.subscriptions().during(data.groupId(), topics, joined))
                 .thenApply(
@@ -90,7 +97,7 @@ final class MemberApis {
                 data.groupId(),
                 shard -> {
                     long bytes = sizeOf(request);
-                    if (!shard.memory().hasRoom(bytes, false, request.context())) {
+                    if (shard.memory().admit(request, data.groupId(), bytes, false).isPresent()) {
                         // SyncGroup has no code for a limit, and this one makes clients back off.
                         throw Errors.COORDINATOR_NOT_AVAILABLE.exception();
                     }
@@ -100,7 +107,7 @@ final class MemberApis {
                                             shard.kafka()
                                                     .classicGroupSync(
                                                             request.context(), data, response));
-                    return shard.memory().reserve(bytes, synced);
+                    return shard.memory().reserve(data.groupId(), bytes, synced);
                 });
     }
 
@@ -176,7 +183,7 @@ final class MemberApis {
         long bytes = 0;
         if (data.memberEpoch() >= 0 && (topics != null || data.subscribedTopicRegex() != null)) {
             bytes = sizeOf(request) + (topics == null ? 0 : (long) ITEM_BYTES * topics.size());
-            requireRoom(shard, request, bytes, data.memberEpoch() == 0);
+            requireRoom(shard, request, data.groupId(), bytes, data.memberEpoch() == 0);
         }
         var result =
                 shard.image()
@@ -185,7 +192,7 @@ final class MemberApis {
                                 () ->
                                         shard.kafka()
                                                 .consumerGroupHeartbeat(request.context(), data));
-        return shard.memory().reserve(bytes, shard.store(result));
+        return shard.memory().reserve(data.groupId(), bytes, shard.store(result));
     }
 
     private <T> CompletionStage<T> run(
@@ -199,9 +206,11 @@ final class MemberApis {
         };
     }
 
-    private static void requireRoom(Shard shard, KafkaRequest request, long bytes, boolean isNew) {
-        if (!shard.memory().hasRoom(bytes, isNew, request.context())) {
-            throw new GroupMaxSizeReachedException(shard.memory().refusal());
+    private static void requireRoom(
+            Shard shard, KafkaRequest request, String group, long bytes, boolean isNew) {
+        Optional<String> refusal = shard.memory().admit(request, group, bytes, isNew);
+        if (refusal.isPresent()) {
+            throw new GroupMaxSizeReachedException(refusal.get());
         }
     }
 

@@ -129,7 +129,8 @@ final class OffsetApis {
         if (accepted.isEmpty()) {
             return CompletableFuture.completedStage(response.build().data());
         }
-        if (addedBytes > 0 && !shard.memory().hasRoom(addedBytes, true, request.context())) {
+        if (addedBytes > 0
+                && shard.memory().admit(request, data.groupId(), addedBytes, true).isPresent()) {
             throw Errors.INVALID_COMMIT_OFFSET_SIZE.exception();
         }
         var checked =
@@ -142,6 +143,7 @@ final class OffsetApis {
                         .setTopics(accepted);
         return shard.memory()
                 .reserve(
+                        data.groupId(),
                         addedBytes,
                         shard.store(shard.kafka().commitOffset(request.context(), checked)))
                 .thenApply(stored -> response.merge(stored).build().data());

@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.group;
 
+import io.walrus.node.task.Shares;
 import io.walrus.internal.CommittedOffset;
 import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.internal.OffsetsChange;
@@ -51,11 +52,12 @@ final class OperatorChanges {
         Optional<RefusedException> refusal =
                 liveMembers(shard, change)
                         .or(() -> OffsetsEditor.openTransaction(stored, change))
-                        .or(() -> lackOfMemory(shard, bytes));
+                        .or(() -> lackOfMemory(shard, change, bytes));
         if (refusal.isPresent() || records.isEmpty()) {
             return shard.confirm(refusal);
         }
-        CompletionStage<?> written = shard.memory().reserve(bytes, shard.storeOffsets(records));
+        CompletionStage<?> written =
+                shard.memory().reserve(change.group(), bytes, shard.storeOffsets(records));
         if (change.action() == Action.DELETE && isUnused(shard, change)) {
             // This write completes after the first, and fails if that does.
             written = shard.store(shard.kafka().deleteGroups(CONTEXT, List.of(change.group())));
@@ -76,10 +78,17 @@ final class OperatorChanges {
                                 .formatted(change.group())));
     }
 
-    private static Optional<RefusedException> lackOfMemory(Shard shard, long bytes) {
-        return bytes == 0 || shard.memory().hasRoom(bytes, true, CONTEXT)
+    private static Optional<RefusedException> lackOfMemory(
+            Shard shard, OffsetsChange change, long bytes) {
+        String user =
+                change.action() == Action.RESTORE
+                        ? Shares.EXEMPT
+                        : shard.stored().creatorOf(change.group());
+        return bytes == 0
                 ? Optional.empty()
-                : Optional.of(new RefusedException(ErrorCode.AT_LIMIT, shard.memory().refusal()));
+                : shard.memory()
+                        .admit(CONTEXT, user, change.group(), bytes, true)
+                        .map(why -> new RefusedException(ErrorCode.AT_LIMIT, why));
     }
 
     private static long addedBytes(Shard shard, List<KafkaGroupRecord> records) {

@@ -82,11 +82,7 @@ final class Shard {
         this.kafka =
                 ShardFactory.create(offsets, tasks, scheduler, settings.rebalanceDelayMillis());
         this.memory =
-                new ShardMemory(
-                        settings.bytesMax(),
-                        () -> offsets.state().bytes() + tasks.bytes(),
-                        kafka,
-                        scheduler::nanoTime);
+                new ShardMemory(settings.bytesMax(), offsets, tasks, kafka, scheduler::nanoTime);
     }
 
     /**
@@ -103,6 +99,7 @@ final class Shard {
         List<KafkaGroupRecord> records =
                 offsets.state().records().stream()
                         .filter(record -> !(record instanceof KafkaGroupRecord.Config))
+                        .filter(record -> !(record instanceof KafkaGroupRecord.Creator))
                         .filter(record -> !(record instanceof KafkaGroupRecord.Pending))
                         .toList();
         var rejected = new HashSet<String>();
@@ -174,6 +171,10 @@ final class Shard {
 
     GroupCoordinatorShard kafka() {
         return kafka;
+    }
+
+    ShardTasks tasks() {
+        return tasks;
     }
 
     ShardMemory memory() {

@@ -1,5 +1,12 @@
 package io.walrus.node.adapter.kafka.group;
 
+import java.util.Optional;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Shares;
+import io.walrus.node.operation.kafkagroup.StoredOffsets;
+import org.jspecify.annotations.Nullable;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.metadata.WithinShare;
 import io.walrus.metadata.OffsetsTopic;
 import java.util.HashMap;
 import java.util.List;
@@ -24,12 +31,18 @@ final class ShardMemory {
     private static final int MEMBER_BYTES = 500;
 
     private final long bytesMax;
-    private final LongSupplier stateBytes;
+    private final StoredOffsets offsets;
+    private final ShardTasks tasks;
     private final GroupCoordinatorShard kafka;
     private final LongSupplier clockNanos;
 
     /** The metadata of classic members, which is in memory long before it is stored. */
     private final Map<String, Map<String, Long>> joinedBytesByGroup = new HashMap<>();
+
+    private final Map<String, Long> reservedBytesByGroup = new HashMap<>();
+
+    /** What the last sweep has found, plus the requests that were admitted since. */
+    private Map<String, Long> bytesByUser = new HashMap<>();
 
     private long joinedBytes;
     private long reservedBytes;
@@ -42,11 +55,13 @@ final class ShardMemory {
 
     ShardMemory(
             long bytesMax,
-            LongSupplier stateBytes,
+            StoredOffsets offsets,
+            ShardTasks tasks,
             GroupCoordinatorShard kafka,
             LongSupplier clockNanos) {
         this.bytesMax = bytesMax;
-        this.stateBytes = stateBytes;
+        this.offsets = offsets;
+        this.tasks = tasks;
         this.kafka = kafka;
         this.clockNanos = clockNanos;
         this.sweptNanos = clockNanos.getAsLong() - SWEEP_NANOS;
@@ -65,33 +80,87 @@ final class ShardMemory {
         return (double) (measuredBytes + (isRecent ? latest.bytes() : 0)) / bytesMax;
     }
 
-    /** Returns whether a request may add this many bytes. */
-    boolean hasRoom(long bytes, boolean isNew, RequestContext context) {
-        long limit = isNew ? bytesMax : 2 * bytesMax;
-        long now = clockNanos.getAsLong();
-        // Members that have left would otherwise add up until the limit seems to be near.
-        if (now - sweptNanos >= (usedBytes() + bytes > limit ? SWEEP_NANOS : RECENT_NANOS)) {
-            sweptNanos = now;
-            forgetFormerMembers(context);
-        }
-        if (usedBytes() + bytes <= limit) {
-            return true;
-        }
-        measure();
-        refused = new Refused(bytes, now);
-        return false;
+    /** Admits a request that adds this many bytes to a group, or returns why it may not. */
+    Optional<String> admit(KafkaRequest request, String group, long bytes, boolean isNew) {
+        return admit(request.context(), request.rights().chargedUser(), group, bytes, isNew);
     }
 
-    String refusal() {
+    Optional<String> admit(
+            RequestContext context, String sender, String group, long bytes, boolean isNew) {
+        long limit = isNew ? bytesMax : 2 * bytesMax;
+        long now = clockNanos.getAsLong();
+        boolean isNear = !WithinShare.allows(usedBytes() + bytes, limit - usedBytes() - bytes);
+        // Members that have left would otherwise add up until the limit seems to be near.
+        if (now - sweptNanos >= (isNear ? SWEEP_NANOS : RECENT_NANOS)) {
+            sweptNanos = now;
+            forgetFormerMembers(context);
+            bytesByUser = offsets.state().bytesByCreator(this::unstoredBytesOf);
+        }
+        String user = offsets.chargedFor(group, sender);
+        Optional<String> refusal = isNear ? refusal(user, bytes, limit) : Optional.empty();
+        if (refusal.isPresent()) {
+            measure();
+            refused = new Refused(bytes, now);
+        } else if (!user.equals(Shares.EXEMPT)) {
+            offsets.recordCreator(group, user);
+            bytesByUser.merge(user, bytes, Long::sum);
+        }
+        return refusal;
+    }
+
+    private Optional<String> refusal(String user, long bytes, long limit) {
+        long free = Math.min(2 * bytesMax, limit + excessOfAnother(user)) - usedBytes() - bytes;
+        return free < 0
+                ? Optional.of(whyFull())
+                : Shares.refusal(Limit.KAFKA_GROUP_MEMORY, user, heldBy(user) + bytes, free);
+    }
+
+    /** Existing members can take a user beyond its share, which must not cost others their room. */
+    private long excessOfAnother(String user) {
+        long largest =
+                bytesByUser.keySet().stream()
+                        .filter(other -> !other.equals(user))
+                        .mapToLong(this::heldBy)
+                        .max()
+                        .orElse(0);
+        long room = Math.max(0, bytesMax - (usedBytes() - largest));
+        return largest > heldBy(user) ? Math.max(0, largest - room / 10 * 9) : 0;
+    }
+
+    private long heldBy(String user) {
+        return Math.min(usedBytes(), bytesByUser.getOrDefault(user, 0L));
+    }
+
+    private long unstoredBytesOf(String group) {
+        return reservedBytesByGroup.getOrDefault(group, 0L)
+                + tasks.bytesOfJoins(group)
+                + joinedBytesByGroup.getOrDefault(group, Map.of()).values().stream()
+                        .mapToLong(Long::longValue)
+                        .sum();
+    }
+
+    private String whyFull() {
         return ("the Kafka groups in one partition of %s use about %d KiB, and the request would exceed the limit of"
                         + " %d KiB; delete unused groups, or give the node a larger heap")
                 .formatted(OffsetsTopic.NAME, usedBytes() >> 10, bytesMax >> 10);
     }
 
     /** Counts the bytes of a request until it completes, since the state lacks them until then. */
-    <T> CompletionStage<T> reserve(long bytes, CompletionStage<T> request) {
-        reservedBytes += bytes;
-        return request.whenComplete((result, failure) -> reservedBytes -= bytes);
+    <T> CompletionStage<T> reserve(String group, long bytes, CompletionStage<T> request) {
+        addReserved(group, bytes);
+        return request.whenComplete((result, failure) -> addReserved(group, -bytes));
+    }
+
+    private void addReserved(String group, long bytes) {
+        if (bytes != 0) {
+            reservedBytes += bytes;
+            reservedBytesByGroup.merge(group, bytes, ShardMemory::sumUnlessZero);
+        }
+    }
+
+    /** Merges the counts of a map, so that it keeps no zeros. */
+    static @Nullable Long sumUnlessZero(long first, long second) {
+        return first + second == 0 ? null : first + second;
     }
 
     void joined(String group, String member, long metadataBytes) {
@@ -104,7 +173,7 @@ final class ShardMemory {
     }
 
     private long usedBytes() {
-        return stateBytes.getAsLong() + joinedBytes + reservedBytes;
+        return offsets.state().bytes() + tasks.bytes() + joinedBytes + reservedBytes;
     }
 
     private void forgetFormerMembers(RequestContext context) {

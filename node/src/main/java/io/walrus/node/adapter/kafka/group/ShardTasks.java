@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.group;
 
+import java.util.function.Supplier;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.Scheduler;
 import java.util.HashMap;
@@ -38,6 +39,7 @@ final class ShardTasks {
     private static final class Task {
         Runnable cancel = () -> {};
         long delayMillis;
+        String group = "";
     }
 
     private final Scheduler scheduler;
@@ -45,6 +47,8 @@ final class ShardTasks {
     private final Executor thread;
     private final Map<String, Task> tasks = new HashMap<>();
     private Consumer<CoordinatorResult<Void, CoordinatorRecord>> results = result -> {};
+    private final Map<String, Long> bytesByGroup = new HashMap<>();
+    private String joiningGroup = "";
     private long bytes;
     private boolean isExpiring;
 
@@ -62,6 +66,21 @@ final class ShardTasks {
     /** Returns the estimated size of the scheduled tasks on the heap. */
     long bytes() {
         return bytes;
+    }
+
+    /** Runs a join, whose timers are the only trace of a member that never uses its new id. */
+    <T> T joining(String group, Supplier<T> join) {
+        joiningGroup = group;
+        try {
+            return join.get();
+        } finally {
+            joiningGroup = "";
+        }
+    }
+
+    /** Returns the part of {@link #bytes} that the joins of a group have scheduled. */
+    long bytesOfJoins(String group) {
+        return bytesByGroup.getOrDefault(group, 0L);
     }
 
     /**
@@ -97,7 +116,8 @@ final class ShardTasks {
         var task = new Task();
         task.delayMillis = delayMillis;
         tasks.put(key, task);
-        bytes += bytesOf(key);
+        task.group = joiningGroup;
+        count(task, bytesOf(key));
         Runnable due = () -> thread.execute(() -> run(key, task, retryMillis, operation));
         if (delayMillis <= 0) {
             due.run();
@@ -140,9 +160,14 @@ final class ShardTasks {
     private void cancel(String key) {
         Task task = tasks.remove(key);
         if (task != null) {
-            bytes -= bytesOf(key);
+            count(task, -bytesOf(key));
             task.cancel.run();
         }
+    }
+
+    private void count(Task task, long added) {
+        bytes += added;
+        bytesByGroup.merge(task.group, added, ShardMemory::sumUnlessZero);
     }
 
     private static long bytesOf(String key) {

@@ -180,9 +180,10 @@ final class TransactionalCommits {
             isNew |=
                     !OffsetApis.replacesStored(shard, one.group(), one.partition(), one.metadata());
         }
-        if (!shard.memory().hasRoom(bytes, isNew, request.context())) {
+        String group = request.data(TxnOffsetCommitRequestData.class).groupId();
+        if (shard.memory().admit(request, group, bytes, isNew).isPresent()) {
             throw Errors.INVALID_COMMIT_OFFSET_SIZE.exception();
         }
-        return shard.memory().reserve(bytes, shard.storePending(enlisted, pending));
+        return shard.memory().reserve(group, bytes, shard.storePending(enlisted, pending));
     }
 }

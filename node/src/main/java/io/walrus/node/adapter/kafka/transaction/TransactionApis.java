@@ -111,7 +111,10 @@ public final class TransactionApis {
                         ? KafkaTransactions.producerOf(
                                 request, id, data.producerId(), data.producerEpoch())
                         : null;
-        return answer(request, transactions.init(id, timeoutMillis, expected))
+        return answer(
+                        request,
+                        transactions.init(
+                                id, timeoutMillis, expected, request.rights().chargedUser()))
                 .thenApply(
                         next ->
                                 response.setProducerId(next.producerId())

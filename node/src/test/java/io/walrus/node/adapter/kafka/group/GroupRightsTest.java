@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.kafka.group;
 
+import io.walrus.node.task.Shares;
 import static io.walrus.node.adapter.kafka.group.OneBroker.GROUP;
 import static io.walrus.node.adapter.kafka.group.OneBroker.PARTITION;
 import static org.apache.kafka.common.protocol.Errors.GROUP_AUTHORIZATION_FAILED;
@@ -190,7 +191,7 @@ final class GroupRightsTest {
     private List<String> topicsForConfigs() {
         var offsets = broker.node.offsets;
         var stored = offsets.stored(PARTITION).toCompletableFuture().join();
-        var request = KafkaGroupSettings.Change.of(GROUP, List.of());
+        var request = KafkaGroupSettings.Change.of(GROUP, List.of(), Shares.EXEMPT);
         return KafkaGroupSettings.apply(request, stored, offsets.reports(), broker.node.metadata)
                 .toCompletableFuture()
                 .join()

@@ -59,9 +59,12 @@ final class OneBroker implements AutoCloseable {
 
     /** Returns a token's rights on the topics whose names start with the prefixes. */
     static KafkaRights token(String readPrefix, String adminPrefix) {
+        return token("test", readPrefix, adminPrefix);
+    }
+
+    static KafkaRights token(String name, String readPrefix, String adminPrefix) {
         var token =
-                NewToken.of(
-                        "test", List.of(readPrefix + "*"), List.of(), List.of(adminPrefix + "*"));
+                NewToken.of(name, List.of(readPrefix + "*"), List.of(), List.of(adminPrefix + "*"));
         var entry = new JsonObject(token.entry()).put("transactions", List.of("*"));
         Tokens tokens = Tokens.parse("{\"tokens\": [%s]}".formatted(entry));
         AccessGate gate = AccessControl.of(() -> tokens).newGate(Origin.of(""));
