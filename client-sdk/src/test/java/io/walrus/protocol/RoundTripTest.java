@@ -224,6 +224,21 @@ class RoundTripTest {
                 topic.map(RecordCommand.Leader::new),
                 Combinators.combine(topic, offset).as(RecordCommand.Trim::new),
                 Combinators.combine(name(), small).as(RecordCommand.Partitions::new),
+                Combinators.combine(name(), small)
+                        .as(
+                                (created, count) ->
+                                        new RecordCommand.Create(
+                                                created,
+                                                count,
+                                                3,
+                                                Optional.of(Retention.EVERYTHING),
+                                                count % 2 == 0
+                                                        ? Map.of()
+                                                        : Map.of(
+                                                                "segment.ms",
+                                                                "5",
+                                                                "cleanup.policy",
+                                                                "compact"))),
                 topic.map(
                         name ->
                                 new ConfigCommand(
