@@ -272,7 +272,7 @@ public final class Restores {
                             step.getInteger("lost_segments"));
             default ->
                     throw new IllegalArgumentException(
-                            "the step must be check, begin, begin-topics, stage, finish or abort");
+                            "the step must be check, begin, begin-topics, stage, reach, attach, finish or abort");
         };
     }
 

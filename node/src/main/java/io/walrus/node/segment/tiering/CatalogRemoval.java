@@ -36,6 +36,8 @@ final class CatalogRemoval {
     /** Deletions that follow each other closely share one listing. */
     private static final long DELAY_MILLIS = 5_000;
 
+    private static final long POLL_MILLIS = 30_000;
+
     private static final String SUBJECT = "the catalogs of deleted topics";
 
     private final TieringNode node;
@@ -47,7 +49,7 @@ final class CatalogRemoval {
     /** The id of each partition that needs a catalog. */
     private final Map<String, Long> cataloged = new HashMap<>();
 
-    /** When each key was first found without its partition. */
+    /** The number of the cluster's latest claim when each key was first found obsolete. */
     private final Map<CatalogKey, Long> obsolete = new HashMap<>();
 
     /** Until then, a write for a removed partition may still be in flight. */
@@ -110,7 +112,7 @@ final class CatalogRemoval {
         if (!isDue || !node.isFirstLive()) {
             return CompletableFuture.completedStage(null);
         }
-        if (!node.isSoleOwner()) {
+        if (!mayDelete()) {
             sweepAfter(DELAY_MILLIS);
             return CompletableFuture.completedStage(null);
         }
@@ -123,7 +125,7 @@ final class CatalogRemoval {
                 .whenComplete((done, failure) -> ended(failure));
     }
 
-    /** A catalog stays as long as expired objects do, which lets a copy notice its original. */
+    /** Like an expired object, a catalog stays until a copy of the cluster could have objected. */
     private Iterator<CatalogKey> dueAmong(SortedMap<Long, List<CatalogKey>> listed) {
         ClusterMetadata view = node.view();
         view.topics().values().stream()
@@ -132,15 +134,12 @@ final class CatalogRemoval {
         listed.keySet().removeIf(view::mayAppearLater);
         List<CatalogKey> keys = listed.values().stream().flatMap(List::stream).toList();
         obsolete.keySet().retainAll(new HashSet<>(keys));
-        long now = node.monotonicMillis();
+        long claim = view.tiering().orElseThrow().claims().number();
         var due = new ArrayList<CatalogKey>();
         for (CatalogKey key : keys) {
-            long waitMillis =
-                    obsolete.computeIfAbsent(key, first -> now)
-                            + GarbageDeletion.EXPIRED_MILLIS
-                            - now;
-            if (waitMillis > 0) {
-                sweepAfter(waitMillis);
+            if (claim
+                    < obsolete.computeIfAbsent(key, first -> claim) + GarbageDeletion.CLAIMS_MIN) {
+                sweepAfter(POLL_MILLIS);
             } else {
                 due.add(key);
             }
@@ -160,7 +159,7 @@ final class CatalogRemoval {
     }
 
     private boolean mayDelete() {
-        return !isStopped && node.isFirstLive() && node.isSoleOwner();
+        return !isStopped && node.isFirstLive() && node.store().remote().ownership().mayDelete();
     }
 
     private void ended(@Nullable Throwable failure) {

@@ -34,13 +34,15 @@ import io.walrus.node.storage.remote.CatalogKey.Found;
  */
 final class CatalogWriter {
     /** A node updates a partition's catalog at most this often. */
-    static final long INTERVAL_MILLIS = 10_000;
+    private static final long INTERVAL_MILLIS = 10_000;
 
     /** Likewise, while an offload waits for the catalog. */
     private static final long HURRIED_MILLIS = 1_000;
 
+    private static final long OWNER_POLL_MILLIS = 2_000;
+
     /** An offload relies only on a catalog that was seen this recently. */
-    static final long TRUSTED_MILLIS = 600_000;
+    private static final long TRUSTED_MILLIS = 600_000;
 
     /** An unchanged catalog is read again, in case it was lost. */
     private static final long RECHECK_MILLIS = TimeUnit.DAYS.toMillis(1);
@@ -163,7 +165,7 @@ final class CatalogWriter {
             return CompletableFuture.completedStage(PartitionTurns.NEVER);
         }
         if (!node.isSoleOwner()) {
-            return CompletableFuture.completedStage(INTERVAL_MILLIS);
+            return CompletableFuture.completedStage(OWNER_POLL_MILLIS);
         }
         if (confirmedOf(topic, RECHECK_MILLIS)
                 .filter(known -> known.epoch() == topic.epoch())

@@ -1,5 +1,6 @@
 package io.walrus.node.segment.tiering;
 
+import io.walrus.node.task.EscapingLogger;
 import java.io.IOException;
 import java.util.Collections;
 import io.walrus.node.storage.remote.CatalogKey;
@@ -31,6 +32,8 @@ import io.walrus.internal.store.ObjectStore.Item;
  * must add up to the segment's row in the metadata.
  */
 final class ManifestSearch {
+    private static final System.Logger LOG = EscapingLogger.named(ManifestSearch.class.getName());
+
     private final ObjectStore objects;
     private final Optional<Tiering> tiering;
     private final SegmentMetadata row;
@@ -68,7 +71,19 @@ final class ManifestSearch {
     private static CompletionStage<Optional<Manifest>> rebuild(
             TieringNode node, SegmentMetadata row, ObjectKey range) {
         return node.call(
-                objects -> new ManifestSearch(objects, node.view().tiering(), row, range).run());
+                        objects ->
+                                new ManifestSearch(objects, node.view().tiering(), row, range)
+                                        .run())
+                .thenApply(
+                        found -> {
+                            found.ifPresent(
+                                    rebuilt ->
+                                            LOG.log(
+                                                    System.Logger.Level.INFO,
+                                                    "Rebuilt the replaced or lost manifest {0} from other objects",
+                                                    range));
+                            return found;
+                        });
     }
 
     private Optional<Manifest> run() throws IOException {

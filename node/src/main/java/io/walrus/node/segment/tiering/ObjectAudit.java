@@ -91,7 +91,13 @@ final class ObjectAudit {
     private CompletionStage<ObjectPass> afterManifest(
             ObjectPass pass, Target target, Optional<Manifest> found) {
         if (found.isEmpty()) {
-            return mark(target).thenApply(marked -> afterDamage(pass, target, 0));
+            // Another cluster may just have replaced its manifest, which unfolding will show.
+            return mark(target)
+                    .thenApply(
+                            marked ->
+                                    target.copy().isAttached()
+                                            ? pass
+                                            : afterDamage(pass, target, 0));
         }
         manifestKey = target.copy().key();
         pieces = found.get().pieces();

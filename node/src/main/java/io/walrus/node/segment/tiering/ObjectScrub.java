@@ -1,5 +1,6 @@
 package io.walrus.node.segment.tiering;
 
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.segment.tiering.ObjectPass.Target;
 import io.walrus.node.storage.remote.RemoteStore;
@@ -76,7 +77,7 @@ public final class ObjectScrub {
             return;
         }
         ClusterMetadata view = node.view();
-        if (view.tiering().isEmpty()
+        if ((view.tiering().isEmpty() && !hasAttached(view))
                 || node.liveNodes().get().stream().anyMatch(id -> id < node.self().nodeId())) {
             latest = Optional.empty();
             return;
@@ -87,6 +88,13 @@ public final class ObjectScrub {
                         ObjectPass.start(
                                 view, latest, node.store().clock().wallMillis(), sampleBytes));
         steps.request();
+    }
+
+    private static boolean hasAttached(ClusterMetadata view) {
+        return view.topics().values().stream()
+                .flatMap(topic -> topic.segments().stream())
+                .flatMap(row -> row.remote().stream())
+                .anyMatch(RemoteCopy::isAttached);
     }
 
     public void stop() {
@@ -162,8 +170,12 @@ public final class ObjectScrub {
      * because it was archived, must not keep the others from being checked.
      */
     private CompletionStage<Void> failed(ObjectPass pass, Target target, Throwable failure) {
-        return node.read(RemoteStore.markerOf(node.tiering().owner()), 0, 1)
-                .handle((marker, outage) -> outage == null)
+        // Another cluster's store may be gone for ever, so the pass does not wait for it.
+        CompletionStage<?> probe =
+                target.copy().isAttached()
+                        ? DONE
+                        : node.read(RemoteStore.markerOf(node.tiering().owner()), 0, 1);
+        return probe.handle((marker, outage) -> outage == null)
                 .thenCompose(
                         isUp -> {
                             failures = isUp ? failures + 1 : 0;

@@ -163,6 +163,16 @@ final class StoreAttachTest {
     }
 
     @Test
+    void scrubChecksAttachedObjects() {
+        attach("events", "--as", "scrubbed");
+
+        Result scrub = run(target, "cluster", "scrub", "--wait", "-o", "json");
+
+        assertThat(scrub.output()).containsPattern("\"objects\": ?[1-9]");
+        assertThat(scrub.exitCode()).isZero();
+    }
+
+    @Test
     void refusedAttachChangesNothing() {
         await(target.node().client().register("taken"));
 

@@ -1,5 +1,6 @@
 package io.walrus.node.storage.read;
 
+import io.walrus.node.storage.remote.CatalogKey;
 import static io.walrus.node.NodeFixture.await;
 
 import io.vertx.core.Vertx;
@@ -206,12 +207,12 @@ final class ColdNode implements AutoCloseable {
         fixture.close();
     }
 
-    /** Counts and disturbs the reads of all objects but the marker. */
+    /** Counts and disturbs the reads of all objects but the marker and the catalogs. */
     record Watched(ObjectStore store, AtomicInteger requests, Fault fault) implements ObjectStore {
 
         @Override
         public byte[] read(String key, long position, int length) throws IOException {
-            if (key.endsWith(RemoteStore.markerOf(""))) {
+            if (key.endsWith(RemoteStore.markerOf("")) || CatalogKey.parse(key).isPresent()) {
                 return store.read(key, position, length);
             }
             requests.incrementAndGet();

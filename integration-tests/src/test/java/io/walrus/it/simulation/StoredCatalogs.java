@@ -1,0 +1,95 @@
+package io.walrus.it.simulation;
+
+import java.util.Arrays;
+import io.walrus.node.command.store.StoreContents;
+import io.walrus.node.storage.remote.PartitionCatalog;
+import io.walrus.internal.store.ObjectStore;
+import java.io.UncheckedIOException;
+import io.walrus.protocol.Reply;
+import java.io.IOException;
+import java.util.Optional;
+import io.walrus.cli.backup.BackupCommands;
+import io.walrus.internal.store.StoreException;
+import java.util.function.Function;
+import java.util.List;
+import io.walrus.protocol.Command;
+
+/** Runs the classes behind {@code walrus store list} and {@code attach} on a simulated store. */
+final class StoredCatalogs implements ObjectStore {
+    private static final int ATTEMPTS_MAX = 100;
+
+    private final SimulatedStore store;
+
+    StoredCatalogs(SimulatedStore store) {
+        this.store = store;
+    }
+
+    StoreContents contents() {
+        try {
+            return StoreContents.read("s3://simulated/walrus", this, Runnable::run);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    /** Returns the catalog of the first partition of a cluster's topic. */
+    Optional<PartitionCatalog> of(String owner, String topic) {
+        return contents().clusters().stream()
+                .filter(cluster -> cluster.name().equals(owner))
+                .flatMap(cluster -> cluster.topics().stream())
+                .flatMap(history -> history.partitions().values().stream())
+                .filter(catalog -> catalog.topic().name().equals(topic))
+                .findFirst();
+    }
+
+    /** Repeats each request through a failover, as the command does. */
+    static Function<Command, Reply> retrying(BackupCommands.Connection link) {
+        return command -> {
+            for (int attempts = 1; ; attempts++) {
+                Reply reply = link.ask(command);
+                if (attempts == ATTEMPTS_MAX
+                        || !(reply instanceof Reply.Err err)
+                        || !(err.code().mayRetry() || err.code().mayHaveHappened())) {
+                    return reply;
+                }
+                link.pause(100);
+            }
+        };
+    }
+
+    @Override
+    public byte[] read(String key, long position, int length) throws IOException {
+        byte[] bytes =
+                store.stored(key)
+                        .orElseThrow(() -> new StoreException(StoreException.Kind.NOT_FOUND, key));
+        return Arrays.copyOfRange(
+                bytes, (int) position, (int) Math.min(bytes.length, position + length));
+    }
+
+    @Override
+    public List<Item> list(String prefix) {
+        return store.keys().stream()
+                .filter(key -> key.startsWith(prefix) && !store.wasDamaged(key))
+                .flatMap(
+                        key -> store.stored(key).map(bytes -> new Item(key, bytes.length)).stream())
+                .toList();
+    }
+
+    @Override
+    public Upload create(String key) {
+        throw new AssertionError("the command creates " + key);
+    }
+
+    @Override
+    public void replace(String key, byte[] bytes) {
+        throw new AssertionError("the command replaces " + key);
+    }
+
+    @Override
+    public void delete(String key) {
+        throw new AssertionError("the command deletes " + key);
+    }
+
+    @Override
+    public void close() {}
+}

@@ -1,0 +1,113 @@
+package io.walrus.node.storage.remote;
+
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.TrimPoint;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.Compacted;
+import io.walrus.metadata.ReadRule;
+import io.walrus.metadata.SegmentSize;
+import java.util.Map;
+import java.nio.file.Path;
+import java.io.IOException;
+import java.io.InputStream;
+import io.walrus.internal.store.DirectoryStore;
+import io.walrus.metadata.TopicSettings;
+import java.util.Optional;
+import java.util.TreeMap;
+import io.walrus.metadata.RetentionRule;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import java.util.List;
+import static org.assertj.core.api.Assertions.assertThat;
+import io.walrus.node.storage.remote.PartitionCatalog.Row;
+
+final class PartitionCatalogTest {
+    private static final SegmentSize SIZE = new SegmentSize(10, 900, 1_000, 2_000);
+    private static final Row FOLDED =
+            new Row(
+                    3,
+                    20,
+                    4,
+                    SIZE,
+                    Optional.of(
+                            new Compacted(
+                                    2,
+                                    10,
+                                    10,
+                                    List.of(new Compacted.Part(3, 0), new Compacted.Part(4, 6)),
+                                    true)),
+                    Optional.of(
+                            new RemoteCopy(
+                                    "/old#other/2/0/3-4-a",
+                                    true,
+                                    300,
+                                    50,
+                                    10,
+                                    2_000,
+                                    List.of(),
+                                    false)));
+    private static final Row GAP = new Row(5, 30, 6, SIZE, Optional.empty(), Optional.empty());
+    private static final Row WITH_ABORTED =
+            new Row(
+                    6,
+                    40,
+                    7,
+                    SIZE,
+                    Optional.empty(),
+                    Optional.of(
+                            new RemoteCopy(
+                                    "own/8/0/6-6-b",
+                                    false,
+                                    300,
+                                    50,
+                                    8,
+                                    2_000,
+                                    List.of(9L),
+                                    false)));
+    private static final PartitionCatalog GOLDEN =
+            new PartitionCatalog(
+                    "cluster",
+                    List.of("former"),
+                    new PartitionCatalog.Topic(
+                            "orders",
+                            7,
+                            2,
+                            new TreeMap<>(Map.of(TopicSettings.REMOTE_STORAGE, "true")),
+                            ReadRule.AS_NODE,
+                            3,
+                            new RetentionRule(5_000, 0, 0, false)),
+                    1,
+                    true,
+                    new TrimPoint(21, new CursorPosition(3, 1)),
+                    List.of(FOLDED, GAP, WITH_ABORTED));
+
+    @Test
+    void formatStaysTheSame() throws IOException {
+        try (InputStream golden = getClass().getResourceAsStream("catalog-1.json.gz")) {
+            assertThat(PartitionCatalog.decode(golden.readAllBytes())).contains(GOLDEN);
+        }
+    }
+
+    @Test
+    void damageNeverYieldsAnotherCatalog() throws IOException {
+        byte[] intact = GOLDEN.encode();
+        assertThat(PartitionCatalog.decode(intact)).contains(GOLDEN);
+        for (int position = 0; position < intact.length; position++) {
+            byte[] changed = intact.clone();
+            changed[position] ^= 4;
+            assertThat(PartitionCatalog.decode(changed).orElse(GOLDEN)).isEqualTo(GOLDEN);
+        }
+    }
+
+    @Test
+    void newestIntactCatalogCounts(@TempDir Path dir) throws IOException {
+        var store = new DirectoryStore(dir);
+        store.create("own/catalog/8/9-ffffffffffffffff", GOLDEN.withRows(List.of()).encode());
+        store.create("own/catalog/8/10-0000000000000000", GOLDEN.encode());
+        store.create("own/catalog/8/11-0000000000000000", new byte[9]);
+
+        assertThat(CatalogKey.firstIntact(store, CatalogKey.list(store, "own", 8)))
+                .map(CatalogKey.Found::catalog)
+                .contains(GOLDEN);
+    }
+}
