@@ -99,10 +99,10 @@ final class ModuleMap {
             node.junit              : client node
             node.operation.read     : internal metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report
             node.segment.replica    : internal metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report wal
-            node.segment.scrub      : metadata metadata.lease node.segment node.segment.replica node.storage.* node.task protocol report text wal
+            node.segment.scrub      : metadata metadata.lease node.segment node.segment.replica node.segment.tiering node.storage.* node.task protocol report text wal
             node.segment.retention  : metadata metadata.lease node.operation.read node.routing.peer node.segment node.storage.* node.task protocol report
             node.segment.compaction : metadata metadata.lease node.operation.read node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol report
-            node.segment.tiering    : internal internal.store metadata metadata.lease node.segment node.segment.compaction node.segment.replica node.segment.retention node.storage.* node.task protocol
+            node.segment.tiering    : internal internal.store metadata metadata.lease node.segment node.segment.compaction node.segment.replica node.segment.retention node.storage.* node.task protocol report
             node.operation.topic    : metadata node.operation.upgrade node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol report text
             node.operation.transaction.participant : metadata node.segment node.storage.* node.task protocol report
             node.operation.append   : metadata metadata.lease node.operation.read node.operation.transaction.participant node.operation.upgrade node.operation.wait node.routing.peer node.segment node.storage.* node.task protocol report

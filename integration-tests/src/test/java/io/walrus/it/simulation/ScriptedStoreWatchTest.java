@@ -125,6 +125,7 @@ final class ScriptedStoreWatchTest {
     @CsvSource({
         "local.retention.ms, 2000",
         "local.retention.bytes, 0",
+        "local.retention.bytes, 4000"
     })
     void slowTopicLeavesTheDisks(String limit, String value) {
         TieredScript.run(

@@ -100,10 +100,15 @@ final class LocalRetention {
         if (local.isEmpty()) {
             return Plan.waiting(PartitionTurns.NEVER);
         }
+        // In an idle topic, no newer entries would ever push out an oversized segment.
         boolean exceedsBytes =
                 bytesMax >= 0
-                        && local.stream().skip(1).mapToLong(row -> bytesOf(topic, row)).sum()
-                                >= bytesMax;
+                        && (bytesOf(topic, local.get(0)) > bytesMax
+                                || local.stream()
+                                                .skip(1)
+                                                .mapToLong(row -> bytesOf(topic, row))
+                                                .sum()
+                                        >= bytesMax);
         long waitMillis = exceedsBytes ? 0 : millisUntilAge(topic, local.get(0), millisMax);
         return waitMillis == 0 ? new Plan(Optional.of(local.get(0)), 0) : Plan.waiting(waitMillis);
     }
