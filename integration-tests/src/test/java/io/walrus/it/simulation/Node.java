@@ -90,7 +90,7 @@ final class Node {
         this.process = member.process;
         this.quotas =
                 new Quotas(
-                        () -> member.view().access(),
+                        () -> Quotas.policyIn(member.view()),
                         process,
                         nanos -> cluster.throttledNanos += nanos);
         this.gate =
