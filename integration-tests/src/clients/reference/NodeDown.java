@@ -19,6 +19,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,7 +76,8 @@ final class NodeDown {
         String name = topics.kafka().name;
         var records =
                 Collections.nCopies(
-                        3, new SimpleRecord(System.currentTimeMillis(), new byte[1], new byte[1]));
+                        3,
+                        new SimpleRecord(System.currentTimeMillis(), Utils.utf8("k"), new byte[1]));
         Both<Producer> producers = topics.map(topic -> new Producer(topic, Producer.Versions.V2));
         producers.compare("InitProducerId", name, one -> one.init(Producer.NEW, 900_000));
         producers.forEach(one -> one.adopt(0));
@@ -86,15 +88,20 @@ final class NodeDown {
                 "ListOffsets",
                 name,
                 topic -> Connections.poll(() -> topic.stableEnd(0), end -> end > records.size()));
-        topics.compare(
-                "Fetch records",
-                name,
-                topic -> new Scan(topic, 0, IsolationLevel.READ_COMMITTED).rows);
+        topics.compare("Fetch records", name, NodeDown::remainingRecords);
         // The first of these timestamps has no meaning.
         LongStream.rangeClosed(
                         ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP - 1,
                         ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP)
                 .forEach(timestamp -> lookUp(topics, timestamp));
+    }
+
+    /** Kafka's followers answer too, and may not have seen the commit yet. */
+    private static List<Scan.Row> remainingRecords(Topic topic) {
+        long start = topic.start(0);
+        return Connections.poll(
+                () -> new Scan(topic, 0, start, IsolationLevel.READ_COMMITTED, 1 << 20).rows,
+                rows -> !rows.isEmpty());
     }
 
     private static void lookUp(Both<Topic> topics, long timestamp) {
