@@ -8,6 +8,7 @@ import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.Zeros;
 import java.io.IOException;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A file whose header is lost. Its first frame repeats the header's fields. If that frame is lost
@@ -42,6 +43,39 @@ final class HeaderlessFile {
                 FrameFormat.firstOffset(window.bytes, index),
                 FrameFormat.timestampMillis(window.bytes, index),
                 bytes);
+    }
+
+    /**
+     * Rebuilds the header of a sealed topic's file that has also lost its first frame. A damaged
+     * frame's payload may look like frames, so only the last frame is trusted for the salt.
+     *
+     * @return null unless that frame ends at {@code endOffset}, and all frames with its salt start
+     *     after {@code startOffset}
+     */
+    @Nullable FileHeader headerByLastFrame(int seq, long startOffset, long endOffset)
+            throws IOException {
+        FileHeader header = null;
+        long reached = -1;
+        for (int at = FileHeader.BYTES; at <= bytes - FrameFormat.HEADER_BYTES; ) {
+            if (!isFrame(at)) {
+                at += FrameFormat.ALIGNMENT;
+                continue;
+            }
+            window.require(at, FrameFormat.HEADER_BYTES);
+            int index = at - window.base;
+            int salt = FrameFormat.salt(window.bytes, index);
+            long first = FrameFormat.firstOffset(window.bytes, index);
+            if (header == null || header.salt() != salt) {
+                // The lost frame had at least one entry.
+                long millis = FrameFormat.timestampMillis(window.bytes, index);
+                header = new FileHeader(streamId, seq, salt, first - 1, millis, bytes);
+            }
+            reached = first + FrameFormat.count(window.bytes, index);
+            at += FrameFormat.padded(FrameFormat.frameBytes(window.bytes, index));
+        }
+        return header != null && header.firstOffset() >= startOffset && reached == endOffset
+                ? header
+                : null;
     }
 
     /** Whether any frame in it says that something in it was durable. Reads all of it. */

@@ -297,6 +297,35 @@ final class StreamRecovery {
         if (!damaged.unwritten() || record.sealed()) {
             tellDamaged(damaged);
         }
+        if (record.sealed()) {
+            salvage(found, at, startsAt);
+        }
+    }
+
+    /** One bad sector takes both the header and the first frame, but must not take the others. */
+    private void salvage(List<RecoveredFile> found, int at, long startsAt) throws IOException {
+        RecoveredFile damaged = found.get(at);
+        FileHeader next = at + 1 < found.size() ? found.get(at + 1).header() : null;
+        long endsAt = next == null ? record.endOffset() : next.firstOffset();
+        try (DiskFile file = disk.openReadOnly(damaged.path())) {
+            FileHeader header =
+                    new HeaderlessFile(file, record.id())
+                            .headerByLastFrame(damaged.file().seq(), startsAt, endsAt);
+            if (header != null) {
+                int bytes = damaged.bytes();
+                damaged.file().found(header, bytes, bytes);
+                found.set(
+                        at,
+                        new RecoveredFile(
+                                damaged.file(),
+                                header,
+                                FileHeader.Mark.NONE,
+                                bytes,
+                                true,
+                                false,
+                                false));
+            }
+        }
     }
 
     private void tellDamaged(RecoveredFile damaged) {
