@@ -24,6 +24,9 @@ public record PlacedBatch(long offset, long appendedMillis, long topicOffset, Wh
     /** A read of fewer bytes would hardly ever have room for a batch. */
     public static final int READ_BYTES_MIN = 256;
 
+    /** The upper half of READZ's codecs is a {@linkplain #targetBytes target size} in KiB. */
+    private static final int TARGET_SHIFT = 16;
+
     private static final int FLAGS_AT = Long.BYTES + StoredRecord.PREFIX_BYTES;
     private static final byte FLAGS = (byte) 0xff;
 
@@ -46,6 +49,25 @@ public record PlacedBatch(long offset, long appendedMillis, long topicOffset, Wh
             bits |= isIncluded.test(codec) ? bitOf(codec) : 0;
         }
         return bits;
+    }
+
+    /** Adds a target size to a set of codecs. A node of an earlier release ignores it. */
+    public static int withTarget(int codecs, int bytes) {
+        int kibibytes = Math.max(1, Math.min(bytes, targetBytes(codecs)) >> 10);
+        return withoutTarget(codecs) | (Math.min(Short.MAX_VALUE, kibibytes) << TARGET_SHIFT);
+    }
+
+    public static int withoutTarget(int codecs) {
+        return codecs & ((1 << TARGET_SHIFT) - 1);
+    }
+
+    /**
+     * The compressed size at which a reply ends. Unlike the byte limit, it divides no compressed
+     * batch.
+     */
+    public static int targetBytes(int codecs) {
+        int kibibytes = codecs >> TARGET_SHIFT;
+        return kibibytes == 0 ? Integer.MAX_VALUE : kibibytes << 10;
     }
 
     /** Whether a batch has one of these {@link #codecs}. */

@@ -15,8 +15,11 @@ import io.walrus.client.Place;
 import io.walrus.client.TopicOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
+import io.walrus.metadata.AccessPolicy;
+import io.walrus.metadata.ChangeAccess;
 import io.walrus.node.CliResult;
 import io.walrus.node.NodeFixture;
+import io.walrus.node.Policies;
 import io.walrus.node.RecordingProxy;
 import io.walrus.node.ThreeNodes;
 import io.walrus.protocol.Command;
@@ -26,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -177,6 +181,31 @@ final class ClientCompressionTest {
 
         assertThat(readAll(client, "lines", Place.FIRST, 1 << 20)).hasSize(COUNT).isEqualTo(first);
         assertCompressed();
+    }
+
+    @Test
+    void quotaShortensRepliesButLeavesBatchesCompressed() {
+        WalrusClient client =
+                WalrusClient.create(vertx, optionsFor("limited").setCompression(Compression.ZSTD));
+        for (int from = 0; from < COUNT; from += 100) {
+            await(client.appendBatch("limited", EVENTS.subList(from, from + 100)));
+        }
+        assertCompressed();
+        setConsumerQuota(Optional.of(8_000.0));
+        try {
+            assertThat(await(client.readRecords("limited", Place.FIRST, 1 << 20)).entries())
+                    .hasSizeBetween(100, COUNT - 100);
+            assertThat(readAll(client, "limited", Place.FIRST, 1 << 20)).hasSize(COUNT);
+            assertCompressed();
+        } finally {
+            setConsumerQuota(Optional.empty());
+        }
+    }
+
+    private static void setConsumerQuota(Optional<Double> rate) {
+        var quota = new ChangeAccess.Quota("ANONYMOUS", AccessPolicy.CONSUME_RATE, rate);
+        Policies.apply(nodes.node(1), ChangeAccess.ofQuotas(List.of(quota)));
+        IntStream.rangeClosed(1, 3).forEach(id -> Policies.caughtUp(nodes.node(id)));
     }
 
     @Test

@@ -1,12 +1,15 @@
 package io.walrus.node.adapter.tcp;
 
+import io.walrus.internal.PlacedBatch;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.node.adapter.verb.NativeVerbs;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.security.access.Identity;
 import io.walrus.node.security.access.QuotaAccount;
 import io.walrus.node.security.access.Quotas;
+import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
@@ -104,9 +107,32 @@ final class SessionThrottle {
             consumed.endTurn();
             int bytesMax = consumed.readBytesMax();
             return batch.replacedBy(
-                    batch.requests.stream().map(read -> verbs.limited(read, bytesMax)).toList());
+                    batch.requests.stream().map(read -> shortened(read, bytesMax)).toList());
         }
         return batch;
+    }
+
+    /** A lower byte limit would make the node expand batches, and so cost the reader more. */
+    private Request shortened(Request request, int bytes) {
+        if (request instanceof PinnedCommand pinned) {
+            return new PinnedCommand(
+                    pinned.topicId(),
+                    pinned.groupId(),
+                    (Command.OnTopic) shortened(pinned.request(), bytes));
+        }
+        if (request instanceof BatchCommand.Read read) {
+            return new BatchCommand.Read(
+                    read.topic(),
+                    read.segment(),
+                    read.offset(),
+                    read.maxBytes(),
+                    read.maxEntries(),
+                    PlacedBatch.withTarget(read.codecs(), bytes),
+                    read.relayed(),
+                    read.generation(),
+                    read.reach());
+        }
+        return verbs.limited(request, bytes);
     }
 
     void onReply(Request request, Reply reply) {

@@ -1,6 +1,7 @@
 package io.walrus.node.operation.read;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.BatchCodec;
 import io.walrus.internal.PlacedBatch;
 import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.CursorPosition;
@@ -49,6 +50,11 @@ public final class EntryCollector implements RecordSink {
     private int codecs;
 
     private int relayed;
+
+    /** See {@link PlacedBatch#targetBytes}. */
+    private int targetBytes = Integer.MAX_VALUE;
+
+    private long compressedBytes;
 
     private Isolation isolation = Isolation.COMMITTED;
     private Set<Long> skipped = Set.of();
@@ -100,7 +106,8 @@ public final class EntryCollector implements RecordSink {
     public static EntryCollector withBatches(
             int entriesMax, int bytesMax, Reach reach, int codecs, int relayed) {
         var collector = new EntryCollector(EntryForm.PLACED, entriesMax, bytesMax, reach);
-        collector.codecs = codecs;
+        collector.codecs = PlacedBatch.withoutTarget(codecs);
+        collector.targetBytes = PlacedBatch.targetBytes(codecs);
         collector.relayed = relayed;
         return collector;
     }
@@ -149,10 +156,12 @@ public final class EntryCollector implements RecordSink {
         int body = EntryHeader.bodyStart(storedOffset, stored);
         long offset = offsetInPart(storedOffset);
         int length = stored.limit() - body;
-        if (!reaches(offset, 1) || (count > 0 && !hasRoomFor(1, length))) {
+        if (!reaches(offset, 1)
+                || (count > 0 && (!hasRoomFor(1, length) || exceedsTarget(length)))) {
             return false;
         }
         add(copy(offset, appendedMillis, stored, body), offset, 1, length);
+        compressedBytes += length;
         end = offset + 1;
         return true;
     }
@@ -169,8 +178,10 @@ public final class EntryCollector implements RecordSink {
         }
         boolean isRelayed = PlacedBatch.isRelayed(relayed, batch);
         int length = isRelayed ? batch.kafkaBatch().remaining() : PlacedBatch.expandedBytes(batch);
+        boolean mayExceedTarget = count == 0 && (isRelayed || batch.codec() != BatchCodec.NONE);
         // Only the relaying node knows whether to divide a first batch that exceeds its limit.
-        if (!hasRoomFor(batch.count(), isRelayed && count == 0 ? 0 : length)) {
+        if (!hasRoomFor(batch.count(), isRelayed && count == 0 ? 0 : length)
+                || (!mayExceedTarget && exceedsTarget(batch.encodedBytes()))) {
             return count == 0 ? Choice.EXPAND : Choice.STOP;
         }
         add(
@@ -179,6 +190,7 @@ public final class EntryCollector implements RecordSink {
                 batch.count(),
                 length);
         end = offset + batch.offsetCount();
+        compressedBytes += batch.encodedBytes();
         hasBatches = true;
         return Choice.TAKE;
     }
@@ -200,6 +212,10 @@ public final class EntryCollector implements RecordSink {
     private boolean reaches(long offset, int offsetCount) {
         return (part == null || offset + offsetCount <= part.count().orElseThrow())
                 && (reach != Reach.CONSECUTIVE || count == 0 || offset <= end);
+    }
+
+    private boolean exceedsTarget(int moreBytes) {
+        return compressedBytes + moreBytes > targetBytes;
     }
 
     private boolean hasRoomFor(int moreEntries, int moreBytes) {
@@ -229,6 +245,11 @@ public final class EntryCollector implements RecordSink {
 
     @Override
     public int bytesWanted() {
+        return Math.min(targetBytes, batchBytesMax());
+    }
+
+    @Override
+    public int batchBytesMax() {
         // A request has no limit of entries, but its reply has the first one whatever its size.
         return entriesMax == 1 ? 1 : bytesMax;
     }

@@ -73,7 +73,7 @@ final class PeerReads {
         var read = new Read(node, segment, known, offset, sink);
         boolean wantsBatches =
                 metadata.view().featureLevel() >= FeatureLevel.SAFEGUARDS
-                        && sink.bytesWanted() >= PlacedBatch.READ_BYTES_MIN
+                        && sink.batchBytesMax() >= PlacedBatch.READ_BYTES_MIN
                         && sink.entriesMax() > 1
                         && sink.skippedTransactions().isEmpty();
         return wantsBatches ? askBatches(read) : askEntries(read);
@@ -85,14 +85,18 @@ final class PeerReads {
         int relayed = PlacedBatch.codecs(sink::relays);
         int entriesMax =
                 relayed == 0 ? PlacedBatch.EXPANDED_ENTRIES_MAX : RecordCommand.BATCH_RECORDS_MAX;
+        int codecs = PlacedBatch.codecs(codec -> true);
+        if (sink.bytesWanted() < sink.batchBytesMax()) {
+            codecs = PlacedBatch.withTarget(codecs, sink.bytesWanted());
+        }
         var request =
                 new BatchCommand.Read(
                         segment.topic().name(),
                         segment.number(),
                         read.offset(),
-                        sink.bytesWanted(),
+                        sink.batchBytesMax(),
                         Math.min(sink.entriesMax(), entriesMax),
-                        PlacedBatch.codecs(codec -> true),
+                        codecs,
                         relayed,
                         segment.generation(),
                         RecordSink.Reach.BY_CODE.indexOf(sink.reach()));

@@ -106,6 +106,11 @@ public interface RecordSink {
     /** How many bytes to request if another node has the entries. It sends at least one entry. */
     int bytesWanted();
 
+    /** The expanded size of a first compressed batch that the sink would still take whole. */
+    default int batchBytesMax() {
+        return bytesWanted();
+    }
+
     /** Whether another thread should decompress the entries that follow this read. */
     default boolean wantsReadAhead() {
         return true;

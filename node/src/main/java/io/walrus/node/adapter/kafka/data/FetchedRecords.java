@@ -46,6 +46,9 @@ final class FetchedRecords implements RecordSink {
      */
     private static final int EXPANSION_MAX = 8;
 
+    /** No larger batch is stored whole. */
+    private static final int PEER_BATCH_BYTES_MAX = 8 << 20;
+
     private static final int BASE_TIMESTAMP_AT = 27;
     private static final int MAX_TIMESTAMP_AT = 35;
 
@@ -101,8 +104,8 @@ final class FetchedRecords implements RecordSink {
     /**
      * Sets how many bytes the batches may have in total.
      *
-     * @param firstBytesMax the memory for a first record that is larger, or 0 to refuse such a
-     *     record
+     * @param firstBytesMax the memory for a first record or compressed batch that is larger, or 0
+     *     to refuse it
      * @param endOffset where the partition ends for this isolation
      */
     void limit(int bytesMax, long firstBytesMax, long endOffset) {
@@ -187,6 +190,13 @@ final class FetchedRecords implements RecordSink {
     @Override
     public int bytesWanted() {
         return isFull ? 0 : roomBytes();
+    }
+
+    @Override
+    public int batchBytesMax() {
+        return codecs.isEmpty() || bytesMax >= batchBytesMax
+                ? bytesWanted()
+                : Math.max(bytesWanted(), Math.min(batchBytesMax, PEER_BATCH_BYTES_MAX));
     }
 
     private int roomBytes() {
@@ -318,12 +328,19 @@ final class FetchedRecords implements RecordSink {
                         ? chargeFor(batch, stored.remaining())
                         : recodedBytesMax(batch);
         if (needed > roomBytes()) {
-            if (isFirst() || needed > batchBytesMax) {
+            if (needed > batchBytesMax || (isFirst() && codec == BatchCodec.NONE)) {
                 return Choice.EXPAND;
             }
-            // Filling the reply would make the next fetch start inside the batch.
-            isFull = true;
-            return Choice.STOP;
+            if (!isFirst()) {
+                // Filling the reply would make the next fetch start inside the batch.
+                isFull = true;
+                return Choice.STOP;
+            }
+            // As in Kafka, a first batch may exceed the reply's limit, which a quota lowers.
+            if (needed > firstBytesMax) {
+                oversizedBytes = needed;
+                return Choice.STOP;
+            }
         }
         ByteBuffer body = stored.slice(BATCH_HEADER_BYTES, stored.limit() - BATCH_HEADER_BYTES);
         if (codec != batch.codec()) {

@@ -85,9 +85,18 @@ final class FetchedRecordsTest {
     }
 
     @Test
+    void firstBatchStaysCompressedInAShortReplyOnceItHasTheMemory() {
+        records.limit(10, PAIR_BYTES - 1, 200);
+        assertThat(records.offerBatch(0, 0, PAIR)).isEqualTo(STOP);
+
+        records.limit(10, records.oversizedBytes(), 200);
+        assertThat(records.offerBatch(0, 0, PAIR)).isEqualTo(TAKE);
+        assertThat(records.offerBatch(2, 0, PAIR)).isEqualTo(STOP);
+        assertThat(reply()).containsExactly("gzip 100-101@3");
+    }
+
+    @Test
     void batchIsExpandedIfTheNextFetchCouldNotTakeItEither() {
-        records.limit(PAIR_BYTES - 1, ROOMY, 200);
-        assertThat(records.offerBatch(0, 0, PAIR)).isEqualTo(EXPAND);
 
         records.limit(PAIR_BYTES - 1, 0, 200);
         assertThat(records.offerBatch(0, 0, PAIR)).isEqualTo(STOP);
