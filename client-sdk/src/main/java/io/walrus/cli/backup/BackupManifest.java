@@ -20,6 +20,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -315,6 +316,26 @@ record BackupManifest(
         /** The number of original segments whose places it has. */
         int parts() {
             return isCompacted() ? json.getJsonObject("compacted").getJsonArray("parts").size() : 1;
+        }
+
+        /** The offsets at which the original segments begin. */
+        NavigableSet<Long> partStarts() {
+            var starts = new TreeSet<>(List.of(0L));
+            if (isCompacted()) {
+                json.getJsonObject("compacted")
+                        .getJsonArray("parts")
+                        .forEach(part -> starts.add(((JsonArray) part).getLong(1)));
+            }
+            return starts;
+        }
+
+        /** Whether the cluster stored it compressed, whatever the topic's setting was by then. */
+        Optional<Boolean> wasCompressed() {
+            return Optional.ofNullable(json.getBoolean("compressed"));
+        }
+
+        void markCompressed(boolean isCompressed) {
+            json.put("compressed", isCompressed);
         }
 
         /** The number of entries that a copy must have. */

@@ -14,6 +14,8 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.UsageCommand;
+import io.walrus.report.Usage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -78,6 +80,14 @@ final class BackupSource {
         return reply instanceof Reply.Json json
                 ? Optional.of(ServerConnection.json(json))
                 : Optional.empty();
+    }
+
+    /** Returns the disk space of each segment, as far as the cluster reports it. */
+    Map<Integer, Usage.Size> usage(Part part) {
+        Reply reply = ask(part, new UsageCommand(wireName(part)), Set.of(ErrorCode.values()));
+        return reply instanceof Reply.Json
+                ? ServerConnection.report(reply, Usage.class).segments()
+                : Map.of();
     }
 
     /** Keeps new compaction passes from starting for as long as the partition is being read. */

@@ -230,9 +230,13 @@ final class BlockStore implements AutoCloseable {
      * reused block, a copy in a bucket is not read again, which would take a request for each.
      */
     void add(BackupBlock block, byte[] content) throws IOException {
+        add(block, content, false);
+    }
+
+    void add(BackupBlock block, byte[] content, boolean isThorough) throws IOException {
         boolean isTrusted = location.isRemote() ? has(block) : isUnfinished(extentOf(block));
         if (!isTrusted && find(block).isEmpty()) {
-            append(block, compresses() ? PackFile.compress(content) : content);
+            append(block, compresses() ? PackFile.compress(content, isThorough) : content);
         }
     }
 

@@ -3,6 +3,7 @@ package io.walrus.cli.backup;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.internal.BatchCodec;
+import io.walrus.internal.ZstdLibrary;
 import io.walrus.internal.store.ObjectStore.Item;
 import io.walrus.internal.store.ObjectStore.Upload;
 import java.io.ByteArrayOutputStream;
@@ -125,8 +126,15 @@ final class PackFile implements AutoCloseable {
 
     /** Returns the block itself unless compression makes it shorter. */
     static byte[] compress(byte[] block) {
+        return compress(block, false);
+    }
+
+    static byte[] compress(byte[] block, boolean isThorough) {
         BatchCodec codec = BatchCodec.ZSTD.canCompress() ? BatchCodec.ZSTD : BatchCodec.GZIP;
-        ByteBuffer compressed = codec.compress(ByteBuffer.wrap(block));
+        ByteBuffer compressed =
+                isThorough && codec == BatchCodec.ZSTD
+                        ? ZstdLibrary.compressThoroughly(ByteBuffer.wrap(block))
+                        : codec.compress(ByteBuffer.wrap(block));
         int bytes = 1 + compressed.remaining();
         return bytes < block.length
                 ? buffer(bytes).put((byte) codec.id()).put(compressed).array()

@@ -7,14 +7,17 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
 import io.walrus.protocol.DumpedHoles;
+import io.walrus.report.Usage;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives one partition of a new snapshot its blocks.
@@ -39,9 +42,22 @@ final class PartitionCopy {
     /** The number of blocks at the end of a segment that a run has the nodes read again. */
     private static final int COMPARED_BLOCKS = 4;
 
+    /** The factor by which entries may exceed their size in the cluster. */
+    private static final double GROWTH_MAX = 4.0 / 3;
+
+    /** The size of fewer bytes is not worth a request. */
+    private static final int MEASURED_BYTES_MIN = 16 << 10;
+
+    /** A restore treats a larger block as one large entry. */
+    static final int BLOCK_BYTES_MAX = 2 << 20;
+
     private final BackupSource source;
     private final BlockStore store;
     private final Part part;
+    private @Nullable Map<Integer, Usage.Size> usage;
+
+    /** Whether ordinary blocks would outgrow each segment, judging by its first large one. */
+    private final Map<Integer, Boolean> outgrown = new HashMap<>();
 
     PartitionCopy(BackupSource source, BlockStore store, Part part) {
         this.source = source;
@@ -84,6 +100,7 @@ final class PartitionCopy {
                 progress.step(block.get().span());
             }
             checkEntries(segment);
+            noteCompression(segment);
         }
         return true;
     }
@@ -109,6 +126,25 @@ final class PartitionCopy {
             base += segment.count();
         }
         return candidates;
+    }
+
+    private void noteCompression(Segment segment) {
+        // The log stores one time for a whole append.
+        long bytes =
+                part.blocksOf(segment).stream()
+                        .mapToLong(block -> block.bytes() - (long) Long.BYTES * block.entries())
+                        .sum();
+        if (bytes >= MEASURED_BYTES_MIN && storedBytes(segment) > 0) {
+            segment.markCompressed(GROWTH_MAX * storedBytes(segment) < bytes);
+        }
+    }
+
+    /** Returns 0 if the size is unknown. */
+    private long storedBytes(Segment segment) {
+        if (usage == null) {
+            usage = part.isInternal() ? Map.of() : source.usage(part);
+        }
+        return usage.getOrDefault(segment.number(), Usage.Size.NONE).storedBytes();
     }
 
     /** Entries that a replica lacks would otherwise pass for holes. */
@@ -193,7 +229,9 @@ final class PartitionCopy {
         if (read.isEmpty()) {
             return Optional.empty();
         }
-        List<Buffer> dumped = read.get();
+        boolean isThorough = wouldOutgrow(segment, read.get());
+        List<Buffer> dumped =
+                isThorough ? withRestOfBatch(segment, offset, read.get()) : read.get();
         long end = offset + DumpedHoles.spanOf(dumped);
         Long boundary = candidates.floorKey(end);
         if (segment.isCompacted()
@@ -204,8 +242,49 @@ final class PartitionCopy {
         }
         byte[] content = BackupBlock.encode(dumped);
         BackupBlock block = BackupBlock.of(content, dumped);
-        store.add(block, content);
+        store.add(block, content, isThorough);
         return Optional.of(block);
+    }
+
+    private boolean wouldOutgrow(Segment segment, List<Buffer> dumped) {
+        if (!outgrown.containsKey(segment.number())
+                && bytesOf(dumped) >= MEASURED_BYTES_MIN
+                && storedBytes(segment) > 0) {
+            double allowedBytes =
+                    GROWTH_MAX * storedBytes(segment) * dumped.size() / segment.entries();
+            outgrown.put(
+                    segment.number(),
+                    PackFile.compress(BackupBlock.encode(dumped)).length > allowedBytes);
+        }
+        return outgrown.getOrDefault(segment.number(), false);
+    }
+
+    /** Adds the entries that were appended with the last one, since they compress best together. */
+    private List<Buffer> withRestOfBatch(Segment segment, long offset, List<Buffer> first) {
+        var all = new ArrayList<>(first);
+        long millis = first.get(first.size() - 1).getLong(0);
+        long bytes = bytesOf(first);
+        for (long next = offset + DumpedHoles.spanOf(first); next < segment.count(); ) {
+            Optional<List<Buffer>> more =
+                    source.readSome(part, segment, next, segment.count() - next);
+            if (more.isEmpty()) {
+                return all;
+            }
+            for (Buffer entry : more.get()) {
+                bytes += Integer.BYTES + entry.length();
+                if (bytes > BLOCK_BYTES_MAX
+                        || (!DumpedHoles.isHole(entry) && entry.getLong(0) != millis)) {
+                    return all;
+                }
+                all.add(entry);
+                next += DumpedHoles.spanOf(entry);
+            }
+        }
+        return all;
+    }
+
+    private static long bytesOf(List<Buffer> dumped) {
+        return dumped.stream().mapToLong(entry -> Integer.BYTES + entry.length()).sum();
     }
 
     /**

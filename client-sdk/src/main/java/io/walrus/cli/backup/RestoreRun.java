@@ -11,6 +11,7 @@ import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
+import io.walrus.internal.LoadBoundary;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.DumpedHoles;
@@ -19,10 +20,12 @@ import io.walrus.protocol.Reply;
 import io.walrus.report.MetricsReport;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -45,7 +48,7 @@ final class RestoreRun {
     /**
      * A larger block is one large entry, for whose compression a node first has to reserve memory.
      */
-    private static final int PACKED_BLOCK_BYTES_MAX = 2 << 20;
+    private static final int PACKED_BLOCK_BYTES_MAX = PartitionCopy.BLOCK_BYTES_MAX;
 
     /** Limits the memory that a node needs for one request. */
     private static final int LOADED_ENTRIES_MAX = 10_000;
@@ -71,6 +74,7 @@ final class RestoreRun {
 
     private String restoreId = "";
     private boolean allowsCompression;
+    private boolean allowsBoundaries;
 
     RestoreRun(
             BackupCalls calls,
@@ -105,6 +109,7 @@ final class RestoreRun {
         }
         restoreId = idOf(snapshot, skipsPolicy, catalog);
         allowsCompression = BackupCalls.allowsCompression(catalog);
+        allowsBoundaries = catalog.getBoolean("boundaries", false);
         checkTarget(catalog);
         BackupManifest selected = topics.select(snapshot);
         if (!skipsSpaceCheck) {
@@ -386,7 +391,7 @@ final class RestoreRun {
          */
         @Override
         public void loadUntil(long end) throws IOException {
-            var reader = new SegmentCursor(blocks);
+            var reader = new SegmentCursor(blocks, boundariesOf(segment));
             int replicas = part.replicas();
             boolean compresses = compresses(part, segment);
             while (offset < end) {
@@ -420,10 +425,22 @@ final class RestoreRun {
         if (!allowsCompression) {
             return segment.isCompacted();
         }
+        if (segment.wasCompressed().orElse(false)) {
+            return true;
+        }
         return part.isCompressed()
                 && (segment.isCompacted()
                         || part.blocksOf(segment).stream()
                                 .allMatch(block -> block.bytes() <= PACKED_BLOCK_BYTES_MAX));
+    }
+
+    /**
+     * Returns the offsets that get a {@link LoadBoundary}. If any does, so does each block's end.
+     */
+    private NavigableSet<Long> boundariesOf(Segment segment) {
+        return allowsBoundaries && (segment.isCompacted() || segment.wasCompressed().orElse(false))
+                ? segment.partStarts()
+                : Collections.emptyNavigableSet();
     }
 
     /** A few of the largest entries at once would exceed what a client may have in flight. */
@@ -439,10 +456,12 @@ final class RestoreRun {
     /** Reads the entries of one segment, and holds one block at a time. */
     private final class SegmentCursor {
         private final NavigableMap<Long, BackupBlock> byOffset;
+        private final NavigableSet<Long> boundaries;
         private long loadedOffset = -1;
         private List<Buffer> loaded = List.of();
 
-        SegmentCursor(NavigableMap<Long, BackupBlock> byOffset) {
+        SegmentCursor(NavigableMap<Long, BackupBlock> byOffset, NavigableSet<Long> boundaries) {
+            this.boundaries = boundaries;
             this.byOffset = byOffset;
         }
 
@@ -460,18 +479,28 @@ final class RestoreRun {
             long end = loadedOffset;
             long bytes = 0;
             for (Buffer entry : loaded) {
+                long start = end;
                 end += DumpedHoles.spanOf(entry);
                 if (end <= offset) {
                     continue;
                 }
-                bytes += Integer.BYTES + entry.length();
-                if (batch.size() == LOADED_ENTRIES_MAX
+                boolean startsPart = !boundaries.subSet(start, end).isEmpty();
+                bytes +=
+                        Integer.BYTES + entry.length() + (startsPart ? LoadBoundary.WIRE_BYTES : 0);
+                if (batch.size() >= LOADED_ENTRIES_MAX
                         || (!batch.isEmpty() && bytes > limit.batchBytesMax())) {
-                    break;
+                    return batch;
                 }
                 // A replica may have stopped within a hole.
                 boolean isCut = batch.isEmpty() && DumpedHoles.isHole(entry);
+                if (startsPart) {
+                    batch.add(LoadBoundary.create());
+                }
                 batch.add(isCut ? DumpedHoles.of(end - offset) : entry);
+            }
+            // The room for the header of a request also covers its first and last boundary.
+            if (!boundaries.isEmpty()) {
+                batch.add(LoadBoundary.create());
             }
             return batch;
         }

@@ -76,7 +76,10 @@ final class RestoreSpace {
         long replicaBytes = 0;
         long totalBytes = 0;
         for (Part part : parts) {
-            boolean isCompressed = part.isCompressed();
+            boolean isCompressed =
+                    part.isCompressed()
+                            || part.segments().stream()
+                                    .anyMatch(segment -> segment.wasCompressed().orElse(false));
             long bytes =
                     blocksOf(part)
                             .mapToLong(

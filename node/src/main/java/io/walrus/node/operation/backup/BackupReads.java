@@ -101,6 +101,7 @@ public final class BackupReads {
         }
         var json = new JsonObject().put("cluster", cluster).put("partitions", page);
         json.put("compression", view.featureLevel() >= FeatureLevel.SAFEGUARDS);
+        json.put("boundaries", view.featureLevel() >= FeatureLevel.OWNERSHIP);
         if (!view.access().equals(AccessPolicy.NONE)) {
             json.put("policy", true);
         }
@@ -154,7 +155,7 @@ public final class BackupReads {
             StoredTopic stored, Map<String, CursorPosition> positions, boolean isExtended) {
         ClusterMetadata view = metadata.view();
         TopicMetadata topic = require(stored, view);
-        if (!isExtended && topic.segments().stream().anyMatch(SegmentMetadata::isCleaned)) {
+        if (!isExtended && topic.segments().stream().anyMatch(one -> hasLostRecords(topic, one))) {
             throw new RefusedException(
                     ErrorCode.UNSUPPORTED,
                     "the topic %s is compacted, which this version of 'walrus backup' cannot store; run the backup with the nodes' version of walrus"
@@ -181,6 +182,13 @@ public final class BackupReads {
                                                 cut ->
                                                         PartitionSnapshot.write(
                                                                 view, cut, cursor, positions)));
+    }
+
+    /** A repair removes the trimmed records of a merged segment, as compaction would. */
+    private static boolean hasLostRecords(TopicMetadata topic, SegmentMetadata segment) {
+        return segment.isCleaned()
+                || (topic.transactions().isEmpty()
+                        && segment.records() < segment.count().orElse(0));
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.walrus.node.segment.replica;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.LoadBoundary;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.ProducerScan;
 import io.walrus.node.storage.copy.ReplicaStore;
@@ -60,18 +61,22 @@ public final class RestoredSegments {
             boolean compresses,
             long total,
             long offset,
-            List<Buffer> entries) {
+            List<Buffer> items) {
+        List<Buffer> entries = items.stream().filter(item -> !LoadBoundary.is(item)).toList();
         ReplicaStore store = segments.replicas();
         if (store.isSealed(segment)) {
             return CompletableFuture.completedStage(store.count(segment));
         }
         check(segment, total, offset, entries);
-        boolean shrinks = compresses && segments.packOptions().bytesPerSecond() > 0;
+        // Boundaries show that the original was compressed, so even a rate of 0 must not expand it.
+        boolean wasCompressed = entries.size() < items.size() || unfinished.containsKey(segment);
+        boolean shrinks =
+                compresses && (wasCompressed || segments.packOptions().bytesPerSecond() > 0);
         if (segment.generation() > 0 || (shrinks && isWorthPacking(segment, total, entries))) {
             PackedLoad load =
                     unfinished.computeIfAbsent(
                             segment, none -> new PackedLoad(segment, compresses));
-            return segments.onWorker(() -> load.add(total, offset, entries));
+            return segments.onWorker(() -> load.add(total, offset, items));
         }
         CompletionStage<Long> last = CompletableFuture.completedStage(0L);
         long next = offset;
@@ -156,12 +161,19 @@ public final class RestoredSegments {
             PackedWriter current =
                     writer == null ? segments.packed().writer(segment, total, compresses) : writer;
             if (writer == null) {
+                // Without boundaries, the blocks are those that earlier releases write.
                 current.beginInput(1);
             }
             writer = current;
             try {
                 long at = offset;
                 for (Buffer entry : entries) {
+                    if (LoadBoundary.is(entry)) {
+                        if (at >= next) {
+                            current.beginInput(compresses ? 0 : 1);
+                        }
+                        continue;
+                    }
                     if (at >= next && !DumpedHoles.isHole(entry)) {
                         ByteBuffer stored = Payloads.viewOf(entry, Long.BYTES);
                         current.add(at, entry.getLong(0), stored);
