@@ -95,7 +95,12 @@ public record MetricsReport(
             @Required long millis,
             String cause) {}
 
-    /** The node's own clocks and disk. The sizes are empty until it has measured them. */
+    /**
+     * The node's own clocks and disk. The sizes are empty until it has measured them.
+     *
+     * @param damagedGenerations some of its damaged merged or compacted segments, each as {@code
+     *     TOPICID.SEGMENT.GENERATION}
+     */
     public record Host(
             Optional<Long> clockMillis,
             Optional<Long> diskFreeBytes,
@@ -104,11 +109,34 @@ public record MetricsReport(
             Optional<Long> logicalBytes,
             Optional<Long> steadyClockMillis,
             Optional<Long> storedBytes,
-            Optional<String> writeFault)
+            Optional<String> writeFault,
+            @ReportJson.OmitEmpty List<String> damagedGenerations)
             implements ReportJson.Inline {
 
         /** The report of a node that has not measured anything. */
         public static final Host UNKNOWN = ReportJson.read(new JsonObject(), Host.class);
+
+        /** Describes a node without damage. */
+        public Host(
+                Optional<Long> clockMillis,
+                Optional<Long> diskFreeBytes,
+                Optional<Boolean> diskFull,
+                Optional<Long> diskTotalBytes,
+                Optional<Long> logicalBytes,
+                Optional<Long> steadyClockMillis,
+                Optional<Long> storedBytes,
+                Optional<String> writeFault) {
+            this(
+                    clockMillis,
+                    diskFreeBytes,
+                    diskFull,
+                    diskTotalBytes,
+                    logicalBytes,
+                    steadyClockMillis,
+                    storedBytes,
+                    writeFault,
+                    List.of());
+        }
     }
 
     /** A member's load. {@code logicalBytes} is what it would store without compression. */

@@ -16,7 +16,8 @@ import java.util.List;
  *     {@link FoldCommand}
  * @param parts the original segments that still have places, in order; the first starts at 0
  * @param isMergeOnly whether the segments were merged without compaction, so that every committed
- *     record and every part remains. It requires {@link FeatureLevel#SAFEGUARDS}
+ *     record that was not trimmed and every part remains. It requires {@link
+ *     FeatureLevel#SAFEGUARDS}
  */
 public record Compacted(
         long generation, long records, long tombstones, List<Part> parts, boolean isMergeOnly) {

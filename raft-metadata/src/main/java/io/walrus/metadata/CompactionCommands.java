@@ -28,7 +28,8 @@ final class CompactionCommands {
         }
         if (topic.isInternal()
                 || !(TopicSettings.isCompactionEnabled(topic.settings())
-                        || isPartOfMerge(state, command))) {
+                        || isPartOfMerge(state, command)
+                        || isRepair(state, topic, command))) {
             return Commands.refused(
                     state, RefusalCode.WRONG_STATE, "a topic with compaction", topic.name());
         }
@@ -48,6 +49,25 @@ final class CompactionCommands {
                 ? publish.compacted().isMergeOnly()
                 : command instanceof BeginCompaction
                         && state.featureLevel() >= FeatureLevel.SAFEGUARDS;
+    }
+
+    /** A merged or compacted segment of any topic may be rewritten without its trimmed records. */
+    private static boolean isRepair(
+            ClusterMetadata state, TopicMetadata topic, CompactionCommand command) {
+        if (state.featureLevel() < FeatureLevel.OWNERSHIP
+                || !(command instanceof PublishCompacted publish)
+                || publish.inputs().size() > 1) {
+            return false;
+        }
+        SegmentMetadata input = topic.segment(publish.inputs().get(0).number()).orElse(null);
+        if (input == null || input.generation() == 0) {
+            return false;
+        }
+        Compacted output = publish.compacted();
+        long trimmed = Math.max(0, topic.startOffset() - input.baseOffset().orElseThrow());
+        return output.isMergeOnly() == input.isMergeOnly()
+                && output.parts().equals(input.parts())
+                && output.records() >= input.records() - trimmed;
     }
 
     private static Transition begin(
@@ -77,7 +97,12 @@ final class CompactionCommands {
         Optional<Transition> refusal =
                 checkInputs(state, inputs, command)
                         .or(() -> checkOutput(state, inputs, command.compacted()))
-                        .or(() -> checkMerge(state, topic, inputs, command.compacted()))
+                        .or(
+                                () ->
+                                        isRepair(state, topic, command)
+                                                ? Optional.empty()
+                                                : checkMerge(
+                                                        state, topic, inputs, command.compacted()))
                         .or(() -> checkHolders(state, topic, command.holders()));
         if (refusal.isPresent()) {
             return refusal.get();

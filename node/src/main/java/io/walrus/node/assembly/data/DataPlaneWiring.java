@@ -325,7 +325,7 @@ public final class DataPlaneWiring {
                                 replication,
                                 survey,
                                 liveNodes,
-                                sizes::of,
+                                sizes,
                                 new Readers(
                                         positions::ofSharedCursor,
                                         positions::ofGroups,

@@ -1,11 +1,13 @@
 package io.walrus.node.observe.health;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.packed.PackedSegment;
 import io.walrus.node.storage.remote.FailingWork;
 import io.walrus.node.storage.remote.Ownership;
 import io.walrus.node.storage.remote.RemoteStore;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Collects the faults that a node's parts have recorded. It touches neither disk nor network. */
 public final class LocalFaults {
@@ -148,7 +151,7 @@ public final class LocalFaults {
     private static Stream<TopicFailure> damage(int node, ClusterMetadata view, SegmentStore store) {
         return Stream.concat(
                 store.replicas().damaged().stream()
-                        .flatMap(segment -> damageTo(segment, node, view).stream()),
+                        .flatMap(segment -> damageTo(segment, node, view, store).stream()),
                 store.cursors().damaged().stream()
                         .filter(topic -> topic.isIn(view))
                         .map(
@@ -161,7 +164,7 @@ public final class LocalFaults {
 
     /** Damage to a copy that the cluster does not count on is harmless. */
     private static Optional<TopicFailure> damageTo(
-            StoredSegment segment, int node, ClusterMetadata view) {
+            StoredSegment segment, int node, ClusterMetadata view, SegmentStore store) {
         return segment.knownIn(view)
                 .filter(known -> !known.isSealedEmpty())
                 .filter(known -> known.holders(view).contains(node))
@@ -169,8 +172,25 @@ public final class LocalFaults {
                         known ->
                                 new TopicFailure(
                                         segment.topic().name(),
-                                        segment.toString(),
+                                        segment
+                                                + extentOfDamage(
+                                                        known, store.packed().find(segment), view),
                                         known.holders(view).size() == 1 && !known.isUploaded()));
+    }
+
+    /** An operator must not have to trim all of a merged segment. */
+    private static String extentOfDamage(
+            SegmentMetadata known, @Nullable PackedSegment blocks, ClusterMetadata view) {
+        if (known.generation() == 0) {
+            return "";
+        }
+        if (view.featureLevel() < FeatureLevel.OWNERSHIP) {
+            return "; run 'walrus cluster upgrade' first, to keep its intact entries";
+        }
+        return blocks == null || blocks.damagedEnd() == 0
+                ? ""
+                : "; a trim to offset:%d removes the known damage"
+                        .formatted(known.baseOffset().orElseThrow() + blocks.damagedEnd());
     }
 
     private static List<TopicFailure> only(List<TopicFailure> failures, boolean isFinal) {

@@ -62,7 +62,13 @@ public final class SegmentDumps {
                         part ->
                                 part.number() == number
                                         && part.segment().isMergeOnly()
-                                        && topic.transactions().isEmpty());
+                                        && topic.transactions().isEmpty()
+                                        && !mayLackTrimmedEntries(topic, part));
+    }
+
+    private static boolean mayLackTrimmedEntries(TopicMetadata topic, SegmentPart part) {
+        return part.segment().records() < part.segment().count().orElseThrow()
+                && part.baseOffset().orElseThrow() < topic.startOffset();
     }
 
     /** Reads some entries. The result is empty at the end of the segment. */

@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Compacts the partitions that fall to this node, one at a time, and merges the {@link OldSegments}
- * of those without compaction. A partition falls to the first live holder of its oldest segment, so
- * its cleaner does not move at each rollover.
+ * of those without compaction. It also runs their {@link Repairs}. A partition falls to the first
+ * live holder of its oldest segment, so its cleaner does not move at each rollover.
  *
  * <p>A partition is checked when its metadata changes or its deadline passes, and costs nothing in
  * between. Any thread may call; nothing blocks.
@@ -79,6 +79,7 @@ public final class Cleaner {
     private final ClusterClock clock;
     private final Throttle throttle;
     private final FutureDates futureDates;
+    private final Repairs repairs;
     private final Map<String, SeenPass> seenPasses = new ConcurrentHashMap<>();
     private final DueTopics due = new DueTopics();
     private final Ticker ticker = new Ticker(this::tick);
@@ -105,6 +106,7 @@ public final class Cleaner {
         this.clock = node.store().clock();
         this.throttle = new Throttle(node.scheduler(), options.bytesPerSecond());
         this.futureDates = new FutureDates(clock);
+        this.repairs = new Repairs(node);
     }
 
     /** Has the next tick check the changed partitions that may need a pass. */
@@ -112,7 +114,7 @@ public final class Cleaner {
         ClusterMetadata view = node.metadata().view();
         for (String name : change.topics().orElseGet(() -> view.topics().keySet())) {
             seenPasses.compute(name, (same, before) -> passOf(view, name, before));
-            if (view.topic(name).filter(topic -> mayBeDue(topic) || hasPass(topic)).isPresent()) {
+            if (view.topic(name).filter(this::needsCheck).isPresent()) {
                 due.add(name);
                 ticker.request();
             } else {
@@ -120,6 +122,10 @@ public final class Cleaner {
                 failing.remove(name);
             }
         }
+    }
+
+    private boolean needsCheck(TopicMetadata topic) {
+        return mayBeDue(topic) || hasPass(topic) || repairs.next(topic).isPresent();
     }
 
     private @Nullable SeenPass passOf(
@@ -141,6 +147,10 @@ public final class Cleaner {
     public void monitor() {
         paused.values().removeIf(all -> all.remainingMillis(clock.monotonicMillis()) == 0);
         futureDates.keepOnly(node.metadata().view());
+        for (String name : repairs.refresh()) {
+            due.add(name);
+            ticker.request();
+        }
         Set<Integer> live = node.liveNodes().get();
         if (!live.equals(knownLive)) {
             knownLive = Set.copyOf(live);
@@ -266,6 +276,10 @@ public final class Cleaner {
             failing.remove(name);
             return AFTER_A_CHANGE;
         }
+        Optional<SegmentMetadata> damaged = repairs.next(topic);
+        if (damaged.isPresent() && !hasPass(topic) && pausedMillis(StoredTopic.of(topic)) == 0) {
+            return repair(view, topic, live, damaged.get());
+        }
         long waitMillis = retryMillisOf(name) - clock.monotonicMillis();
         if (waitMillis > 0) {
             return in(waitMillis);
@@ -283,6 +297,23 @@ public final class Cleaner {
         return sizesOf(topic)
                 .thenApply(sizes -> CompactionPlan.of(factsOf(view, topic, live, sizes)))
                 .thenCompose(plan -> plan.isDue() ? prepare(plan) : rest(plan));
+    }
+
+    /**
+     * Health reports the damage itself, so a failure neither counts as a stall nor delays passes.
+     */
+    private CompletionStage<Long> repair(
+            ClusterMetadata view, TopicMetadata topic, Set<Integer> live, SegmentMetadata damaged) {
+        return sizesOf(topic)
+                .thenApply(
+                        sizes ->
+                                CompactionPlan.toRepair(factsOf(view, topic, live, sizes), damaged))
+                .thenCompose(this::run)
+                .exceptionallyCompose(
+                        failure -> {
+                            repairs.failed(topic, damaged, failure);
+                            return in(RETRY_MILLIS_MIN);
+                        });
     }
 
     /**
@@ -383,7 +414,7 @@ public final class Cleaner {
         String name = pass.topic().name();
         if (isComplete) {
             Optional.ofNullable(failing.remove(name)).ifPresent(before -> before.log().succeeded());
-        } else {
+        } else if (!pass.isRepair()) {
             // A pass that timed out was already stuck, and must not look healthy during its retry.
             failing.putIfAbsent(
                     name, new Failing(name, clock.monotonicMillis() - pass.idleMillis()));
@@ -420,7 +451,7 @@ public final class Cleaner {
         var sizes = new HashMap<Integer, SegmentSize>();
         for (SegmentMetadata segment : topic.segments()) {
             if (segment.size().isEmpty() && segment.records() > 0 && !segment.isGivenUp()) {
-                return node.sizes().apply(topic);
+                return node.sizes().of(topic);
             }
             segment.size().ifPresent(size -> sizes.put(segment.number(), size));
         }

@@ -2,7 +2,6 @@ package io.walrus.node.segment.compaction;
 
 import io.walrus.metadata.CompactionCommand.InUse;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.operation.read.SegmentDumps;
@@ -11,11 +10,11 @@ import io.walrus.node.segment.replica.AppendLoad;
 import io.walrus.node.segment.replica.Replication;
 import io.walrus.node.segment.retention.NodeSurvey;
 import io.walrus.node.segment.retention.Readers;
+import io.walrus.node.segment.retention.TopicSizes;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -24,7 +23,6 @@ import java.util.function.Supplier;
 /**
  * The parts of a node that its {@link Cleaner} uses.
  *
- * @param sizes measures the segments whose sizes the metadata lacks
  * @param readers must work whichever node leads the partition
  * @param placesInUse asks the shared cursor and the groups for the places that must not change
  * @param checkpoint tries to bring the producer checkpoint up to the open segment
@@ -39,7 +37,7 @@ public record CleanerNode(
         Replication replication,
         NodeSurvey survey,
         Supplier<Set<Integer>> liveNodes,
-        Function<TopicMetadata, CompletionStage<Map<Integer, SegmentSize>>> sizes,
+        TopicSizes sizes,
         Readers readers,
         Function<TopicMetadata, CompletionStage<List<InUse>>> placesInUse,
         Function<TopicMetadata, CompletionStage<Boolean>> checkpoint,

@@ -1,7 +1,5 @@
 package io.walrus.node.segment.compaction;
 
-import java.util.Map;
-import io.walrus.report.Usage;
 import static io.walrus.node.segment.compaction.SegmentScanner.DONE;
 
 import io.walrus.metadata.ClusterMetadata;
@@ -29,8 +27,10 @@ import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Throttle;
+import io.walrus.report.Usage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -109,6 +109,10 @@ final class CompactionPass {
         return topic;
     }
 
+    boolean isRepair() {
+        return plan.work() == Work.REPAIR;
+    }
+
     long idleMillis() {
         return nowMillis() - progressMillis;
     }
@@ -120,7 +124,7 @@ final class CompactionPass {
 
     private CompletionStage<Void> compactOrAbandon() {
         return DONE.thenRun(this::requireSameLosses)
-                .thenCompose(checked -> node.survey().usageOf(plan.facts().topic(), node.self()))
+                .thenCompose(checked -> node.sizes().usage(plan.facts().topic()))
                 .thenAccept(usage -> inputUsage = usage.segments())
                 .thenCompose(
                         measured ->
@@ -169,7 +173,9 @@ final class CompactionPass {
     private CompletionStage<Void> mergeOld() {
         memory.resize(BUFFER_BYTES);
         return scanner.forEach(
-                options.old().runsOf(plan.facts(), plan.segments().size()),
+                isRepair()
+                        ? List.of(plan.segments())
+                        : options.old().runsOf(plan.facts(), plan.segments().size()),
                 run ->
                         rewrite(
                                 run.stream().map(Input::unchanged).toList(),
@@ -245,8 +251,9 @@ final class CompactionPass {
         long storedBytes = inputUsage.getOrDefault(input.number(), Usage.Size.NONE).storedBytes();
         double share = (double) storedBytes / Math.max(1, plan.facts().size(input).bytes());
         var stored = new StoredSegment(topic, input.number(), input.generation());
+        long from = isRepair() ? Repairs.trimmedOffsets(plan.facts().topic(), input) : 0;
         return scanner.scan(
-                input, writer.survivorsOf(input, share, node.store().packed().find(stored)));
+                input, from, writer.survivorsOf(input, share, node.store().packed().find(stored)));
     }
 
     /** The original stays until the output is published, so a rewrite could fill the disk. */
@@ -365,11 +372,7 @@ final class CompactionPass {
     /** Returns the partition, or throws if this pass may no longer publish anything. */
     private TopicMetadata current() {
         return topic.knownIn(node.metadata().view())
-                .filter(
-                        now ->
-                                !isStopped
-                                        && TopicSettings.isCompactionEnabled(now.settings())
-                                                != plan.isMergeOnly())
+                .filter(now -> !isStopped && suitsSettings(now))
                 .filter(
                         now ->
                                 now.compaction()
@@ -379,7 +382,19 @@ final class CompactionPass {
                 .orElseThrow(() -> Reason.STALE_VIEW.refusal("the pass was cancelled"));
     }
 
+    private boolean suitsSettings(TopicMetadata now) {
+        return isRepair()
+                || TopicSettings.isCompactionEnabled(now.settings()) != plan.isMergeOnly();
+    }
+
     private void log() {
+        if (isRepair()) {
+            LOG.log(
+                    System.Logger.Level.INFO,
+                    "repaired segment %d of %s by rewriting it"
+                            .formatted(plan.segments().get(0).number(), topic.name()));
+            return;
+        }
         if (plan.isMergeOnly()) {
             LOG.log(
                     System.Logger.Level.INFO,

@@ -38,6 +38,8 @@ record CompactionPlan(
         MERGE,
         /** Joins the {@link OldSegments} of a topic without compaction. */
         MERGE_OLD,
+        /** Rewrites one segment; see {@link Repairs}. */
+        REPAIR,
         CLEAN
     }
 
@@ -114,6 +116,10 @@ record CompactionPlan(
         return over(facts, available, lacksSize ? facts.nowMillis() + POLL_MILLIS : Long.MAX_VALUE);
     }
 
+    static CompactionPlan toRepair(Facts facts, SegmentMetadata damaged) {
+        return new CompactionPlan(facts, Work.REPAIR, List.of(damaged), 0, Long.MAX_VALUE);
+    }
+
     /** Leaves out the segments that one of these readers has not finished. */
     CompactionPlan keepingUnread(Collection<CursorPosition> readers) {
         TopicMetadata topic = facts.topic();
@@ -137,8 +143,9 @@ record CompactionPlan(
         return work != Work.NONE;
     }
 
+    /** Whether the pass keeps every place, and every record that can be read. */
     boolean isMergeOnly() {
-        return work == Work.MERGE_OLD;
+        return work == Work.MERGE_OLD || work == Work.REPAIR;
     }
 
     long recordsToClean() {

@@ -1,9 +1,8 @@
 package io.walrus.node.segment.compaction;
 
-import org.jspecify.annotations.Nullable;
-import io.walrus.node.storage.packed.PackedSegment;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.storage.packed.PackedSegment;
 import io.walrus.node.storage.packed.PackedWriter;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -12,6 +11,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the survivors of a run of segments into one packed segment. A reader's thread must not
@@ -80,7 +80,7 @@ final class RunWriter {
                 records,
                 tombstones,
                 Compacted.partsOf(inputs, (start, end) -> true),
-                true);
+                inputs.stream().noneMatch(SegmentMetadata::isCleaned));
     }
 
     private long shiftOf(SegmentMetadata input) {

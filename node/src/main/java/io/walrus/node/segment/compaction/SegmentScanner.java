@@ -97,9 +97,14 @@ final class SegmentScanner {
      * segment that retention removes just ends early, since all records before it are gone too.
      */
     CompletionStage<Void> scan(SegmentMetadata segment, Batch batch) {
+        return scan(segment, 0, batch);
+    }
+
+    /** Like the method above, from an offset on. Unless that is 0, offsets serve as indexes. */
+    CompletionStage<Void> scan(SegmentMetadata segment, long from, Batch batch) {
         return segment.isGivenUp()
                 ? DONE
-                : repeat(new Scan(segment, batch)::step)
+                : repeat(new Scan(segment, from, batch)::step)
                         .exceptionallyCompose(
                                 failure ->
                                         isRemoved(segment)
@@ -159,7 +164,12 @@ final class SegmentScanner {
         /** Whether reads skip markers and aborted records, which thereby become obsolete. */
         private final boolean isFiltered;
 
-        Scan(SegmentMetadata known, Batch batch) {
+        /** Whether the scan does not see all entries, and so cannot count them. */
+        private final boolean indexesByOffset;
+
+        private final long endIndex;
+
+        Scan(SegmentMetadata known, long from, Batch batch) {
             this.known = known;
             this.segment = new StoredSegment(topic, known.number(), known.generation());
             this.batch = batch;
@@ -168,6 +178,10 @@ final class SegmentScanner {
                             && topic.knownIn(node.metadata().view())
                                     .flatMap(TopicMetadata::transactions)
                                     .isPresent();
+            this.indexesByOffset = isFiltered || from > 0;
+            this.endIndex = indexesByOffset ? known.count().orElseThrow() : known.records();
+            this.offset = from;
+            this.index = from;
         }
 
         CompletionStage<Boolean> step() {
@@ -188,7 +202,7 @@ final class SegmentScanner {
             return throttle.after(cost)
                     .thenCompose(
                             paid ->
-                                    needed >= known.records()
+                                    needed >= endIndex
                                             ? CompletableFuture.completedStage(false)
                                             : read().thenApply(this::advance));
         }
@@ -201,12 +215,11 @@ final class SegmentScanner {
         }
 
         private boolean advance(ReadResult result) {
-            index = isFiltered ? result.next().offset() : index;
+            index = indexesByOffset ? result.next().offset() : index;
             boolean isEnd = result.stop() != ReadResult.Stop.LIMIT;
-            if (isEnd ? index != known.records() : index > known.records()) {
+            if (isEnd ? index != endIndex : index > endIndex) {
                 throw Reason.STALE_VIEW.refusal(
-                        "expected %d entries in %s, found %d"
-                                .formatted(known.records(), segment, index));
+                        "expected %d entries in %s, found %d".formatted(endIndex, segment, index));
             }
             offset = result.next().offset();
             return true;
@@ -218,7 +231,7 @@ final class SegmentScanner {
                 return false;
             }
             stepBytes += stored.remaining();
-            index = isFiltered ? entryOffset : index;
+            index = indexesByOffset ? entryOffset : index;
             batch.add(index++, entryOffset, appendedMillis, stored);
             giveWay();
             return true;

@@ -1,21 +1,24 @@
 package io.walrus.node.segment.retention;
 
-import io.walrus.metadata.lease.LeaseHolder;
-import io.walrus.metadata.TopicMetadata;
-import io.walrus.report.Usage;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
+import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
 import io.walrus.report.MetricsReport.Host;
 import io.walrus.report.ReportJson;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -28,8 +31,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Collects what retention and rebalancing need to know about every node: its clock and its disk.
- * Other nodes report both in their reply to METRICS. Any thread; nothing blocks.
+ * Collects what retention, rebalancing and the cleaner need to know about every node: its clock and
+ * its disk. Other nodes report both in their reply to METRICS. Any thread; nothing blocks.
  *
  * <p>The sizes can be 20 seconds old, or a minute more in an idle cluster with over 1,000 topics.
  */
@@ -39,6 +42,8 @@ public final class NodeSurvey {
     private static final int FEW_TOPICS_MAX = 1_000;
 
     private static final long IDLE_MEASURE_MILLIS = 60_000;
+
+    private static final int REPORTED_DAMAGE_MAX = 256;
 
     private final int self;
     private final MetadataService metadata;
@@ -53,6 +58,7 @@ public final class NodeSurvey {
     private final Map<Integer, Optional<WriteFault>> others = new ConcurrentHashMap<>();
 
     private final Map<Integer, DiskUsage> disks = new ConcurrentHashMap<>();
+    private final Map<Integer, List<String>> damage = new ConcurrentHashMap<>();
     private final Supplier<DiskUsage> ownDisk;
     private final Ticker ticker = new Ticker(this::askAgain);
     private final AtomicBoolean isMeasuring = new AtomicBoolean();
@@ -100,17 +106,54 @@ public final class NodeSurvey {
                 disk.map(DiskUsage::logicalBytes),
                 Optional.of(clock.steadyMillis()),
                 disk.map(DiskUsage::storedBytes),
-                store.writeFault().map(WriteFault::label));
+                store.writeFault().map(WriteFault::label),
+                damageHere());
+    }
+
+    /** The oldest segments come first, because a trim reaches them first. */
+    private List<String> damageHere() {
+        return store.replicas().damaged().stream()
+                .filter(segment -> segment.generation() > 0)
+                .sorted(Comparator.comparingInt(StoredSegment::number))
+                .limit(REPORTED_DAMAGE_MAX)
+                .map(NodeSurvey::labelOf)
+                .toList();
+    }
+
+    private static String labelOf(StoredSegment segment) {
+        return segment.topic().id() + "." + segment.number() + "." + segment.generation();
+    }
+
+    /** Returns the merged and compacted segments of which every replica has reported damage. */
+    public List<StoredSegment> damagedOnAllReplicas() {
+        ClusterMetadata view = metadata.view();
+        damage.put(self, damageHere());
+        if (damage.values().stream().allMatch(List::isEmpty)) {
+            return List.of();
+        }
+        var found = new ArrayList<StoredSegment>();
+        for (TopicMetadata topic : view.topics().values()) {
+            for (SegmentMetadata known : topic.segments()) {
+                if (known.generation() > 0) {
+                    StoredSegment segment = StoredSegment.of(topic, known.number());
+                    if (isDamagedOnAll(known.holders(view), labelOf(segment))) {
+                        found.add(segment);
+                    }
+                }
+            }
+        }
+        return found;
+    }
+
+    private boolean isDamagedOnAll(List<Integer> nodes, String label) {
+        return !nodes.isEmpty()
+                && nodes.stream()
+                        .allMatch(node -> damage.getOrDefault(node, List.of()).contains(label));
     }
 
     /** Returns the last known disk usage of each member. Earlier releases report none. */
     public Map<Integer, DiskUsage> disks() {
         return Map.copyOf(disks);
-    }
-
-    /** Asks the holders of a partition's segments how much of their disks each one takes. */
-    public CompletionStage<Usage> usageOf(TopicMetadata topic, LeaseHolder here) {
-        return new TopicSizes(here, metadata, store, peers).usage(topic);
     }
 
     /** Whether a majority has answered, so that a wrong clock on this node would be noticed. */
@@ -153,6 +196,7 @@ public final class NodeSurvey {
         answered.retainAll(members);
         others.keySet().retainAll(members);
         disks.keySet().retainAll(members);
+        damage.keySet().retainAll(members);
         askOthers(node -> true);
         measureDisk();
         return store.disk().check();
@@ -255,6 +299,7 @@ public final class NodeSurvey {
                         ? Optional.of(WriteFault.DISK_FULL)
                         : host.writeFault().flatMap(WriteFault::labelled);
         others.put(node, fault);
+        damage.put(node, host.damagedGenerations());
         if (fault.isPresent()) {
             ticker.request();
         }

@@ -2,13 +2,13 @@ package io.walrus.node.storage.packed;
 
 import io.walrus.internal.BatchCodec;
 import io.walrus.internal.WholeBatch;
-import io.walrus.node.storage.engine.BatchVisitor;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.TransactionCheckpoint.Status;
+import io.walrus.node.storage.engine.BatchVisitor;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.SegmentStreams;

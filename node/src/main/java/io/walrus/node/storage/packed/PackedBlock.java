@@ -1,12 +1,12 @@
 package io.walrus.node.storage.packed;
 
-import java.util.ArrayList;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.VarBytes;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.wal.EntryVisitor;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,8 @@ public final class PackedSegment {
     private final Runnable whenIndexDamaged;
     private final AtomicBoolean isReadingAhead = new AtomicBoolean();
 
+    private final AtomicLong damagedEnd = new AtomicLong();
+
     /** Kept outside the cache, because rebuilding it reads the whole segment. */
     private volatile @Nullable PackedIndex rebuiltIndex;
 
@@ -56,9 +59,14 @@ public final class PackedSegment {
         this.whenIndexDamaged = whenIndexDamaged;
     }
 
-    /** The range of offsets; 0 if the header is damaged. Does not block. */
+    /** The range of offsets; it may be too short if the header is damaged. Does not block. */
     public long count() {
         return count;
+    }
+
+    /** The offset after the last block that a read has found damaged, or 0. Does not block. */
+    public long damagedEnd() {
+        return damagedEnd.get();
     }
 
     public SegmentSize size() {
@@ -307,6 +315,7 @@ public final class PackedSegment {
 
     /** The log engine numbers blocks, but a reader needs an offset to skip the damage. */
     private WalException inOffsets(WalException damage, PackedIndex index, int number) {
+        damagedEnd.accumulateAndGet(index.endOf(number, count), Math::max);
         return new WalException(
                 WalException.Kind.DAMAGED,
                 "the compressed entries from offset %d to %d are damaged"

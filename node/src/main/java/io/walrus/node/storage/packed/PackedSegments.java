@@ -133,7 +133,31 @@ public final class PackedSegments {
         if (isDamaged) {
             damage.add(segment, 0);
         }
-        open(segment, stream, header == null ? StoredBlock.header(codec, 0) : header);
+        open(segment, stream, header == null ? rebuiltHeader(segment) : header);
+    }
+
+    /** The last intact block has the format, and shows how far the segment can be read. */
+    private StoredBlock rebuiltHeader(StoredSegment segment) {
+        BlockSource.InLog source = sourceOf(segment);
+        for (long number = source.blockCount() - 1; number > 0; number--) {
+            try {
+                StoredBlock block = source.read(number);
+                if (block.kind() == StoredBlock.INDEX && block.format() > 1) {
+                    return StoredBlock.header(
+                            block.codec(), PackedFooter.endOf(block.bytes()).count());
+                }
+                if (block.kind() == StoredBlock.ENTRIES) {
+                    PackedBlock entries = PackedBlock.decode(block);
+                    return StoredBlock.header(
+                            block.codec(), entries.offset(entries.count() - 1) + 1);
+                }
+            } catch (WalException refused) {
+                if (!StorageFailures.isDamage(refused)) {
+                    throw refused;
+                }
+            }
+        }
+        return StoredBlock.header(codec, 0);
     }
 
     /** Returns null if the header is damaged. */

@@ -1,7 +1,6 @@
 package io.walrus.node.storage.packed;
 
 import io.walrus.internal.BatchCodec;
-import java.util.List;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.SegmentStreams;
@@ -11,6 +10,7 @@ import io.walrus.node.task.TimeSlice;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 

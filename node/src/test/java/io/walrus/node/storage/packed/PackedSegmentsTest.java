@@ -253,10 +253,12 @@ final class PackedSegmentsTest extends PackedFixture {
         SegmentStore store = open("a", ZSTD);
         store.reads().agreedCount(segment -> OptionalLong.of(COUNT));
 
-        if (where.equals("index")) {
+        // Only the header of format 1 records the holes at the end.
+        if (where.equals("index") || (where.equals("header") && format == 2)) {
             assertThat(readAll(store, COMPACTED, 0, offset -> {})).isEqualTo(entries);
         } else {
-            assertThatThrownBy(() -> readAll(store, COMPACTED, 0, offset -> {}))
+            long from = where.equals("header") ? COUNT - 1 : 0;
+            assertThatThrownBy(() -> readAll(store, COMPACTED, from, offset -> {}))
                     .cause()
                     .matches(StorageFailures::isDamage);
         }

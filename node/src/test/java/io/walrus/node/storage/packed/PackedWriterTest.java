@@ -1,14 +1,15 @@
 package io.walrus.node.storage.packed;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Random;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.wal.Entry;
 import java.util.ArrayList;
 import java.util.List;
-import io.walrus.wal.Entry;
-import io.walrus.node.storage.SegmentStore;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.util.Random;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The output takes about as much room as the input. */
 final class PackedWriterTest extends PackedFixture {
