@@ -160,7 +160,6 @@ final class ScriptedMergedFilesTest {
                 script -> {
                     script.cluster.levels.upgrade(FeatureLevel.OWNERSHIP);
                     script.pauseCleaners(TOPIC, 600_000);
-                    script.cluster.servesWholeTopics = true;
                     steps.accept(script);
                 });
     }

@@ -93,6 +93,7 @@ public final class SessionlessRequests {
                 && !(command instanceof RecordCommand.WaitAny)
                 && !(command instanceof LossCommand)
                 && !(command instanceof KafkaCommand.KafkaOffsets)
+                && command.verb() != Verb.USAGE
                 && !(command.unpinned() instanceof BackupCommand)) {
             node.handlers().ask(onTopic, isPeer, () -> true, answer);
         } else {

@@ -6,7 +6,6 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.Requester;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
@@ -72,14 +71,11 @@ public final class NativeVerbs {
                         && (command.verb() == Verb.GET || command.verb() == Verb.ASIDEGET));
     }
 
-    /** Lowers the byte limit of a read, and returns any other request unchanged. */
+    /**
+     * Lowers the byte limit of a read that is not pinned, and returns any other request unchanged.
+     */
     public Request limited(Request request, int bytesMax) {
-        if (request instanceof PinnedCommand pinned) {
-            return new PinnedCommand(
-                    pinned.topicId(),
-                    pinned.groupId(),
-                    (Command.OnTopic) limited(pinned.request(), bytesMax));
-        }
+
         return request instanceof Command.OnTopic read
                 ? handlers.table().routeOf(read.verb()).size().limit(read, bytesMax)
                 : request;
