@@ -1,5 +1,6 @@
 package io.walrus.node.segment.tiering;
 
+import io.walrus.node.storage.remote.Ownership;
 import java.io.IOException;
 import java.util.concurrent.ConcurrentHashMap;
 import io.walrus.node.task.Ticker;
@@ -51,8 +52,9 @@ final class CatalogWriter {
      * What this node has last seen in the store.
      *
      * @param epoch the partition's epoch. In a later one, another node may have written
+     * @param ownership changes when a copy of the cluster is noticed, which may have written too
      */
-    private record Confirmed(Found stored, long epoch, long millis) {}
+    private record Confirmed(Found stored, long epoch, Ownership ownership, long millis) {}
 
     private record Listing(List<CatalogKey> keys, Optional<Found> newest) {}
 
@@ -128,6 +130,7 @@ final class CatalogWriter {
         return Optional.ofNullable(confirmed.get(topic.name()))
                 .filter(known -> known.stored().key().topicId() == topic.id())
                 .filter(known -> known.stored().key().owner().equals(node.tiering().owner()))
+                .filter(known -> known.ownership() == node.store().remote().ownership())
                 .filter(known -> node.monotonicMillis() - known.millis() < ageMillisMax);
     }
 
@@ -254,7 +257,11 @@ final class CatalogWriter {
             write(objects, key.toString(), wanted.encode());
         }
         deleteOlder(objects, listing.keys(), key);
-        return new Confirmed(new Found(key, wanted), topic.epoch(), node.monotonicMillis());
+        return new Confirmed(
+                new Found(key, wanted),
+                topic.epoch(),
+                node.store().remote().ownership(),
+                node.monotonicMillis());
     }
 
     private static void write(ObjectStore objects, String key, byte[] bytes) throws IOException {
