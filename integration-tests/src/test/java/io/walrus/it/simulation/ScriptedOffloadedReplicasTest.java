@@ -76,6 +76,10 @@ final class ScriptedOffloadedReplicasTest {
                 tiered -> {
                     tiered.offload(isFolded ? 16 : 1);
                     time.runFor(30_000);
+                    if (isFolded) {
+                        // Otherwise, the manifest would be rebuilt.
+                        tiered.checks.piecesOf(tiered.awaitManifest()).forEach(tiered.store::lose);
+                    }
                     lose(
                             tiered,
                             isFolded ? tiered.awaitManifest() : tiered.checks.referenced().first());

@@ -25,7 +25,10 @@ final class StoreClaimTest {
 
     @Test
     void ownerChangesOnlyWithAConfirmation() {
-        try (var node = NodeFixture.start(dir.resolve("node"), draft -> draft.objectStore = dir.resolve("store").toString())) {
+        try (var node =
+                NodeFixture.start(
+                        dir.resolve("node"),
+                        draft -> draft.objectStore = dir.resolve("store").toString())) {
             String key = claimed(node).owner() + "/earlier";
 
             assertThat(claim(node, "")).contains("add --yes");
@@ -40,16 +43,31 @@ final class StoreClaimTest {
     }
 
     private static Tiering claimed(NodeFixture node) {
-        return await().until(() -> node.node().view().tiering().filter(one -> one.claims().number() > 0), Optional::isPresent).orElseThrow();
+        return await().until(
+                        () -> node.node().view().tiering().filter(one -> one.claims().number() > 0),
+                        Optional::isPresent)
+                .orElseThrow();
     }
 
     private String claim(NodeFixture node, String options) {
         var bytes = new ByteArrayOutputStream();
         var out = new PrintStream(bytes, true, UTF_8);
-        var streams = new CliStreams(InputStream.nullInputStream(), out, out, false, false, false, false, UTF_8, dir.resolve("history"));
+        var streams =
+                new CliStreams(
+                        InputStream.nullInputStream(),
+                        out,
+                        out,
+                        false,
+                        false,
+                        false,
+                        false,
+                        UTF_8,
+                        dir.resolve("history"));
         WalrusCommandLine.run(
                 streams,
-                "store claim --addr 127.0.0.1:%d %s".formatted(node.node().clientPort(), options).split(" "),
+                "store claim --addr 127.0.0.1:%d %s"
+                        .formatted(node.node().clientPort(), options)
+                        .split(" "),
                 () -> NodeCommands.all(Map.of(), streams, out, out, (failure, settings) -> ""));
         return bytes.toString(UTF_8);
     }
