@@ -90,7 +90,7 @@ public final class StoreRegistration {
                 adopts || view.featureLevel() < change.featureLevel()
                         ? remote.probe()
                         : claims.withdraw();
-        return prepared.exceptionally(StoreRegistration::refuseWithoutStore)
+        return prepared.exceptionallyCompose(StoreRegistration::refuseWithoutStore)
                 .thenCompose(
                         done ->
                                 Refusals.appliedNewFeature(
@@ -98,7 +98,7 @@ public final class StoreRegistration {
                                         "it is safe to run 'walrus store claim' again"));
     }
 
-    private static <T> T refuseWithoutStore(Throwable failure) {
+    private static <T> CompletionStage<T> refuseWithoutStore(Throwable failure) {
         OutOfMemory.check(failure);
         throw Reason.STORE_UNAVAILABLE.refusal(
                 "the cluster keeps its name, because this node cannot use the object store: "

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * Refuses the changes that the cluster's {@link Ownership} does not allow. All of a node's requests
  * pass through it, except those for the marker and the claims.
  *
- * <p>A new object harms nobody. Each request that destroys one lists the claims again, because the
+ * <p>A new object is harmless. Each request that destroys one lists the claims again, because the
  * process may have been paused since it last did so.
  */
 final class OwnedStore implements ObjectStore {
