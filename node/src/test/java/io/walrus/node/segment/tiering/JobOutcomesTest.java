@@ -39,8 +39,13 @@ final class JobOutcomesTest {
         nodes.runFor(2_000);
         nodes.seal(TOPIC);
 
-        assertStaysReported("uploading segment 1 of orders");
+        // A gap would last only until the next attempt fails.
+        for (int step = 0; step < 1_000; step++) {
+            nodes.runFor(10);
+            assertThat(nodes.store(1).remote().failingWork().current()).hasSize(1);
+        }
         assertThat(nodes.row(2).isUploaded()).isTrue();
+        assertStaysReported("uploading segment 1 of orders");
         assertRecovers();
     }
 
