@@ -270,9 +270,16 @@ final class RequestDispatcher {
     }
 
     private Optional<Reply> deadLetterRefusal(Command command) {
-        return command.unpinned() instanceof GroupCommand.OfSettings set
-                ? DeadLetterRights.refusal(gate, set.settings(), services.metadata().view())
-                : Optional.empty();
+        if (!(command.unpinned() instanceof GroupCommand.OfSettings set)) {
+            return Optional.empty();
+        }
+        return DeadLetterRights.refusal(
+                        gate,
+                        services.metadata().view(),
+                        set.topic(),
+                        set.group(),
+                        set.settings().deadLetters())
+                .map(why -> new Reply.Err(ErrorCode.FORBIDDEN, why));
     }
 
     /** Reading does no harm, and helps to find out what happened. PAUSE stores nothing. */

@@ -2,12 +2,9 @@ package io.walrus.node.security.access;
 
 import java.util.Optional;
 import io.walrus.metadata.GroupTopic;
-import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.protocol.GroupCommand;
 import java.util.List;
 import io.walrus.protocol.Partition;
 import io.walrus.metadata.Acl.Operation;
@@ -27,37 +24,38 @@ public final class DeadLetterRights {
     private final String letters;
     private final Optional<TopicMetadata> group;
 
-    private DeadLetterRights(AccessGate gate, GroupCommand.Set set, ClusterMetadata view) {
-        Partition partition = Partition.of(set.topic());
+    private DeadLetterRights(
+            AccessGate gate,
+            ClusterMetadata view,
+            Partition partition,
+            String name,
+            String letters) {
         this.gate = gate;
         this.view = view;
         this.source = partition.topic();
-        this.letters = set.deadLetters();
+        this.letters = letters;
         this.group =
-                stateOf(view, source, set.group())
-                        .or(() -> stateOf(view, partition.storedName(), set.group()));
+                stateOf(view, source, name).or(() -> stateOf(view, partition.storedName(), name));
     }
 
-    static boolean isDefault(GroupCommand.Set set) {
-        return set.deadLetters()
-                .equals(Partition.of(set.topic()).topic() + "." + set.group() + SUFFIX);
+    static boolean isDefault(String topic, String name, String letters) {
+        return letters.equals(Partition.of(topic).topic() + "." + name + SUFFIX);
     }
 
-    /** Returns the refusal of settings that {@link AccessGate#refusal} has allowed. */
-    public static Optional<Reply> refusal(
-            AccessGate gate, GroupCommand.Set set, ClusterMetadata view) {
-        if (gate.isToken() || !isDefault(set)) {
+    /** Returns why the group with this name may not use a dead-letter topic after all. */
+    public static Optional<String> refusal(
+            AccessGate gate, ClusterMetadata view, String topic, String name, String letters) {
+        if (gate.isToken() || !isDefault(topic, name, letters)) {
             return Optional.empty();
         }
-        List<Need> needs = List.of(Need.onTopic(Operation.WRITE, set.deadLetters()));
+        List<Need> needs = List.of(Need.onTopic(Operation.WRITE, letters));
+        var rights = new DeadLetterRights(gate, view, Partition.of(topic), name, letters);
         return gate.refusal("use a dead-letter topic that is not the group's own", needs)
-                .filter(missing -> new DeadLetterRights(gate, set, view).isForeign())
+                .filter(missing -> rights.isForeign())
                 .map(
                         why ->
-                                new Reply.Err(
-                                        ErrorCode.FORBIDDEN,
-                                        why
-                                                + ". Otherwise, choose another name for the group or its dead-letter topic"));
+                                why
+                                        + ". Otherwise, choose another name for the group or its dead-letter topic");
     }
 
     private boolean isForeign() {

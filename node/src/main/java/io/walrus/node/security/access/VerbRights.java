@@ -162,7 +162,7 @@ final class VerbRights {
     /** The default topic belongs to the group, so that a consumer's ACLs suffice to create both. */
     private static List<Need> deadLetters(GroupCommand.Set set, Rights rights) {
         String letters = set.deadLetters();
-        boolean isDefault = DeadLetterRights.isDefault(set);
+        boolean isDefault = DeadLetterRights.isDefault(set.topic(), set.group(), letters);
         return Stream.of(onTopic(WRITE, letters), onTopic(CREATE, letters))
                 .filter(need -> !isDefault || need.isDeniedBy(rights))
                 .toList();
