@@ -87,8 +87,10 @@ final class ScriptedTrimTest {
                 test -> {
                     var ports = new KafkaPorts(test.cluster);
                     test.time.runFor(500);
+                    test.cluster.machines.forEach(machine -> test.producer.append(TOPIC, "cut"));
+                    // This prevents a rollover, so the leader stays and all other nodes forward.
+                    test.producer.append(TOPIC, "kept");
                     for (Machine machine : test.cluster.machines) {
-                        test.producer.append(TOPIC, "cut");
                         var topic = new DeleteRecordsTopic().setName(TOPIC);
                         topic.partitions().add(new DeleteRecordsPartition().setOffset(machine.id));
                         var request = new DeleteRecordsRequestData().setTopics(List.of(topic));
@@ -102,7 +104,6 @@ final class ScriptedTrimTest {
 
                         assertThat(test.script.topic().startOffset()).isEqualTo(machine.id);
                     }
-                    test.producer.append(TOPIC, "kept");
                     test.producer.commit();
                     test.heal();
                     test.assertReads(TOPIC, "kept");
