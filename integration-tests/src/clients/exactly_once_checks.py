@@ -190,8 +190,11 @@ class ExactlyOnce:
         with ThreadPoolExecutor(1) as pool, contextlib.ExitStack() as running:
             bootstrap, nodes = start_cluster(product, name, running)
             running.callback(suite.abort)
-            suite.environment = {"KGO_SEEDS": bootstrap, "KGO_TEST_RECORDS": 20_000, "KGO_TEST_MAX_TOPIC_PARTS": 7}
-            test = pool.submit(suite.run, "TestTxnEtl", log)
+            suite.environment = {"KGO_SEEDS": bootstrap, "KGO_TEST_RECORDS": 40_000, "KGO_TEST_MAX_TOPIC_PARTS": 7,
+                                 "KGO_LOG_LEVEL": "none"}
+            # This selects one chain for each group protocol. With all six, about 90 clients would saturate two cores,
+            # and the last two chains would create their topics during a kill, which the test does not retry.
+            test = pool.submit(suite.run, "TestTxnEtl/range", log)
             kills = 0
             for node in nodes:
                 if wait([test], timeout=4).done:
@@ -202,4 +205,4 @@ class ExactlyOnce:
             statuses = test.result()
         assert set(statuses.values()) == {suites.Status.PASSED}, f"expected only passes, got {statuses}; see {log}"
         assert kills == len(nodes), f"the test ended after only {kills} kills; raise KGO_TEST_RECORDS"
-        return f"{len(statuses) - 1} subtests; {kills} kills of nodes"
+        return f"{len(statuses)} subtests; {kills} kills of nodes"
