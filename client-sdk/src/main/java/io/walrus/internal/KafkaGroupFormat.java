@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A config is stored as kind 3. Its key is an i16 of -1, where Kafka's keys have their type,
  * followed by its name. Version 0.2.0 drops such a record with a warning, whereas a new kind would
- * keep it from loading any offset of a restored backup. A group's creator is stored likewise, with
- * the key -2 and the user's name as its value.
+ * keep it from loading any offset of a restored backup. A group's creator is stored as kind 3 too,
+ * with the key -2 and the user's name as its value.
  */
 public final class KafkaGroupFormat {
 

@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  *     holes, so that a reader there has missed nothing
  * @param creator the user whose {@linkplain WithinShare share} the partition counts towards, or
  *     empty
- * @param cursorCreators likewise for the named cursors that count towards a share, by their names
+ * @param cursorCreators the creator of each named cursor that counts towards a share
  */
 public record TopicMetadata(
         String name,

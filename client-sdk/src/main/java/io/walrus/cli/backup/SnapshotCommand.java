@@ -245,7 +245,7 @@ final class SnapshotCommand extends Subcommand.Parent {
             description = "List the locks of a backup in a bucket, or remove them.",
             footer = {
                 "",
-                "A command takes over an abandoned lock by itself, if that is listed as renewable. Remove a lock only if its process has ended. A prune that is still running could otherwise delete the data of a new snapshot."
+                "A command takes over an abandoned lock automatically, if that is listed as renewable. Remove a lock only if its process has ended. A prune that is still running could otherwise delete the data of a new snapshot."
             })
     static final class Unlock extends Subcommand implements Runnable {
 

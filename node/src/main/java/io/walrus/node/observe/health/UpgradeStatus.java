@@ -68,7 +68,7 @@ public record UpgradeStatus(
                             "0.4.0"),
                     new Level(
                             FeatureLevel.OWNERSHIP,
-                            "repairing damaged merged segments, restoring large batches at their original size, protecting the object store from copies of the cluster, and attaching topics from an object store",
+                            "users' shares of the limits, repairing damaged merged segments, restoring large batches at their original size, protecting the object store from copies of the cluster, and attaching topics from an object store",
                             "0.5.0"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {

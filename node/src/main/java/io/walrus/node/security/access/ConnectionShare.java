@@ -5,8 +5,8 @@ import io.walrus.node.task.Shares;
 import java.util.function.IntSupplier;
 
 /**
- * Counts one connection towards the share of the user who has logged in on it. Thread-safe; the
- * lock orders a login and the end of the connection.
+ * Counts one connection towards the share of its logged-in user. Thread-safe; the lock orders a
+ * login and the end of the connection.
  */
 public final class ConnectionShare {
 

@@ -111,7 +111,7 @@ final class CatalogWriter {
     /** Updates a catalog ahead of its turn, and returns the time after which to check again. */
     CompletionStage<Long> hurry(String partition) {
         long waitMillis =
-                node.isSoleOwner() ? millisUntilAge(partition, HURRIED_MILLIS) : HURRIED_MILLIS;
+                node.mayWriteToStore() ? millisUntilAge(partition, HURRIED_MILLIS) : HURRIED_MILLIS;
         return waitMillis > 0
                 ? CompletableFuture.completedStage(waitMillis)
                 : update(partition).thenApply(done -> 0L);
@@ -167,7 +167,7 @@ final class CatalogWriter {
             confirmed.remove(partition);
             return CompletableFuture.completedStage(PartitionTurns.NEVER);
         }
-        if (!node.isSoleOwner()) {
+        if (!node.mayWriteToStore()) {
             return CompletableFuture.completedStage(OWNER_POLL_MILLIS);
         }
         if (confirmedOf(topic, RECHECK_MILLIS)
@@ -187,7 +187,7 @@ final class CatalogWriter {
         outcomes.failed(
                 partition,
                 partition,
-                () -> node.isSoleOwner() && ledHere(node.view(), partition).isPresent(),
+                () -> node.mayWriteToStore() && ledHere(node.view(), partition).isPresent(),
                 failure);
         return HURRIED_MILLIS;
     }
@@ -236,7 +236,7 @@ final class CatalogWriter {
             throws IOException {
         ClusterMetadata view = node.view();
         TopicMetadata topic = partition.knownIn(view).orElseThrow(CatalogWriter::changed);
-        if (!node.isSoleOwner() || !node.tiering().owner().equals(owner)) {
+        if (!node.mayWriteToStore() || !node.tiering().owner().equals(owner)) {
             throw changed();
         }
         PartitionCatalog wanted = PartitionCatalog.of(view, topic);
@@ -246,7 +246,7 @@ final class CatalogWriter {
                         .map(Found::key)
                         .orElse(null);
         if (key == null) {
-            // A cluster that was started from a recent copy can be behind its own catalog.
+            // A cluster that was started from a recent copy can be older than its own catalog.
             long versionMin = listing.newest().map(found -> found.key().version() + 1).orElse(0L);
             key =
                     new CatalogKey(

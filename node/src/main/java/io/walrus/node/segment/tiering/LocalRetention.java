@@ -176,7 +176,7 @@ final class LocalRetention {
             return CompletableFuture.completedStage(plan.waitMillis());
         }
         SegmentMetadata row = plan.due().get();
-        if (!node.isSoleOwner()) {
+        if (!node.mayWriteToStore()) {
             return CompletableFuture.completedStage(RETRY_MILLIS);
         }
         if (!row.holders(view).isEmpty() && !isInCheckpoint(partition, row)) {

@@ -170,7 +170,7 @@ public final class ObjectScrub {
      * because it was archived, must not keep the others from being checked.
      */
     private CompletionStage<Void> failed(ObjectPass pass, Target target, Throwable failure) {
-        // Another cluster's store may be gone for ever, so the pass does not wait for it.
+        // Another cluster's store may never return, so the pass does not wait for it.
         CompletionStage<?> probe =
                 target.copy().isAttached()
                         ? DONE

@@ -67,8 +67,8 @@ public record TieringNode(
         return leader == self.nodeId() || (!liveNodes.get().contains(leader) && isFirstLive());
     }
 
-    /** Returns whether the cluster may write to the store, because no copy of it does so too. */
-    boolean isSoleOwner() {
+    /** Returns false while the claims in the store suggest that this cluster is a copy. */
+    boolean mayWriteToStore() {
         return store.remote().ownership().mayWrite();
     }
 

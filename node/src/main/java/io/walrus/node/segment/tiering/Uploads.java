@@ -128,7 +128,7 @@ public final class Uploads {
     /** Without the marker or the claim, a write would only fail and leave garbage. */
     boolean mayWrite(ClusterMetadata view) {
         return node.store().remote().hasSeenMarker(view.tiering().orElseThrow().owner())
-                && node.isSoleOwner();
+                && node.mayWriteToStore();
     }
 
     /** The pause that callers should observe before their next attempt. */

@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
  * answer a probe and still refuse a large object or one prefix, so a failure ends only when the
  * same work succeeds or is no longer wanted.
  *
- * <p>Thread-safe. Callers must hold no lock, because the methods ask whether work is wanted.
+ * <p>Thread-safe. Callers must hold no lock, because the methods ask whether work is still needed.
  */
 public final class FailingWork {
 
