@@ -1,12 +1,12 @@
 package io.walrus.node.adapter.verb;
 
-import io.walrus.node.segment.tiering.ObjectWitnesses;
 import io.walrus.node.segment.tiering.StoreRegistration;
+import io.walrus.node.segment.tiering.WitnessLinks;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 
 /** Answers the verbs about who owns the objects in the store, and who can see them. */
-public record OwnershipHandlers(StoreRegistration registration, ObjectWitnesses witnesses)
+public record OwnershipHandlers(StoreRegistration registration, WitnessLinks witnesses)
         implements VerbTable.Feature {
 
     @Override

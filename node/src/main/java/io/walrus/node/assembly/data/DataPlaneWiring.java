@@ -96,10 +96,10 @@ import io.walrus.node.segment.retention.TopicSizes;
 import io.walrus.node.segment.scrub.ScrubOptions;
 import io.walrus.node.segment.scrub.Scrubber;
 import io.walrus.node.segment.tiering.ObjectScrub;
-import io.walrus.node.segment.tiering.ObjectWitnesses;
 import io.walrus.node.segment.tiering.StoreRegistration;
 import io.walrus.node.segment.tiering.TieringNode;
 import io.walrus.node.segment.tiering.TieringWork;
+import io.walrus.node.segment.tiering.WitnessLinks;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredSegment;
@@ -397,7 +397,7 @@ public final class DataPlaneWiring {
         var registration =
                 new StoreRegistration(self.nodeId(), metadata, store.remote(), scheduler);
         var witnesses =
-                new ObjectWitnesses(
+                new WitnessLinks(
                         self.nodeId(), metadata, store.remote(), peers::askNode, scheduler);
         var table = new VerbTable();
         this.handlers = new RequestHandlers(router, table);

@@ -46,7 +46,7 @@ final class LocalRetention {
 
     private final TieringNode node;
     private final Transfers transfers;
-    private final ObjectWitnesses witnesses;
+    private final WitnessLinks witnesses;
     private final CatalogWriter catalogs;
     private final PartitionTurns turns;
     private final RetryPause pause;
@@ -55,10 +55,7 @@ final class LocalRetention {
     private final JobOutcomes outcomes;
 
     LocalRetention(
-            TieringNode node,
-            Transfers transfers,
-            ObjectWitnesses witnesses,
-            CatalogWriter catalogs) {
+            TieringNode node, Transfers transfers, WitnessLinks witnesses, CatalogWriter catalogs) {
         this.node = node;
         this.transfers = transfers;
         this.catalogs = catalogs;

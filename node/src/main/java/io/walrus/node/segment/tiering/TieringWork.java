@@ -30,7 +30,7 @@ public final class TieringWork {
      */
     public TieringWork(
             TieringNode node,
-            ObjectWitnesses witnesses,
+            WitnessLinks witnesses,
             OldSegments old,
             ToLongFunction<StoredTopic> pausedMillis) {
         this.transfers = new Transfers(node);

@@ -92,7 +92,7 @@ final class TieredNodes implements AutoCloseable {
     private final List<SegmentStore> stores = new ArrayList<>();
     private final List<TieringNode> parts = new ArrayList<>();
     private final List<TieringWork> work = new ArrayList<>();
-    private final List<ObjectWitnesses> witnesses = new ArrayList<>();
+    private final List<WitnessLinks> witnesses = new ArrayList<>();
     private ClusterMetadata reported = ClusterMetadata.EMPTY;
     private long appendedBytes;
 
@@ -166,7 +166,7 @@ final class TieredNodes implements AutoCloseable {
                         id == 1 ? memory : new MemoryBudget(memory.limitBytes()),
                         timers);
         parts.add(node);
-        witnesses.add(new ObjectWitnesses(id, metadata, store.remote(), this::ask, timers));
+        witnesses.add(new WitnessLinks(id, metadata, store.remote(), this::ask, timers));
         var started = new TieringWork(node, witnesses.get(id - 1), old, partition -> pausedMillis);
         started.tickers().forEach(ticker -> ticker.start(timers, 500));
         stores.add(store);

@@ -1,5 +1,7 @@
 package io.walrus.node.segment.tiering;
 
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.RemoteCopy;
@@ -11,8 +13,6 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.Reply;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
  *
  * @param peers sends a request to another member
  */
-public record ObjectWitnesses(
+public record WitnessLinks(
         int nodeId,
         MetadataService metadata,
         RemoteStore remote,
@@ -88,7 +88,7 @@ public record ObjectWitnesses(
                         reply ->
                                 reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND
                                         ? peers.apply(node, new Command.Health())
-                                                .thenApply(ObjectWitnesses::canUseStore)
+                                                .thenApply(WitnessLinks::canUseStore)
                                         : CompletableFuture.completedStage(
                                                 reply.equals(Reply.ok())));
     }
