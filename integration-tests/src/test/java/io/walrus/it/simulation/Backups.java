@@ -6,7 +6,6 @@ import io.walrus.cli.backup.BackupCommands;
 import io.walrus.cli.backup.BackupCommands.Result;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
@@ -25,13 +24,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * An operator who backs up the whole cluster during the faults, and restores one topic. Each
- * snapshot must have every entry of that topic that was acknowledged before its run began, at the
- * same place and offset and with the same time, whatever later runs do.
+ * An operator who backs up the whole cluster during the faults, and restores the {@link
+ * SharedTopic}. Each snapshot must have every record of that topic that was committed before its
+ * run began, at the same place and offset and with the same time, whatever later runs do.
  */
 final class Backups implements AutoCloseable {
 
-    private static final String TOPIC = "ledger";
+    private static final String TOPIC = SharedTopic.TOPIC;
     private static final int KEPT_SNAPSHOTS = 3;
     private static final int COMMAND_MILLIS_MAX = 300_000;
 
@@ -39,10 +38,10 @@ final class Backups implements AutoCloseable {
     private final Timeline time;
     private final Path dir;
     private final BackupCommands commands;
-    private final Map<CursorPosition, String> acknowledged = new HashMap<>();
+    private final SharedTopic shared;
 
-    /** What was acknowledged before each snapshot's run began. */
-    private final NavigableMap<Integer, Map<CursorPosition, String>> promised = new TreeMap<>();
+    /** The values that were committed before each snapshot's run began. */
+    private final NavigableMap<Integer, List<String>> promised = new TreeMap<>();
 
     /** The snapshots whose restore has been started, and may have failed. */
     private final NavigableMap<Integer, Result> restores = new TreeMap<>();
@@ -51,9 +50,9 @@ final class Backups implements AutoCloseable {
     private Optional<CompactedTopic> compacted = Optional.empty();
 
     private final Map<Integer, List<CursorPosition>> promisedBatches = new HashMap<>();
-    private int values;
 
-    Backups(Clients clients) {
+    Backups(Clients clients, SharedTopic shared) {
+        this.shared = shared;
         this.clients = clients;
         this.time = clients.time;
         try {
@@ -66,29 +65,13 @@ final class Backups implements AutoCloseable {
 
     void start(Optional<CompactedTopic> alsoRestored) {
         compacted = alsoRestored;
-        clients.insist(new Command.Register(TOPIC));
-        clients.repeat(400, this::append);
-        clients.repeat(6_000, () -> clients.connect().send(new Command.Roll(TOPIC)));
         clients.repeat(
                 3_000,
                 () -> promised.isEmpty() || time.chance(0.6) ? backUp() : restore(nextToRestore()));
     }
 
-    private Future<?> append() {
-        String value = "e" + ++values;
-        return clients.connect()
-                .send(new Command.Append(TOPIC, Buffer.buffer(value)))
-                .onSuccess(
-                        reply -> {
-                            if (reply instanceof Reply.Place at) {
-                                acknowledged.put(
-                                        new CursorPosition(at.segment(), at.offset()), value);
-                            }
-                        });
-    }
-
     private Future<Result> backUp() {
-        Map<CursorPosition, String> before = Map.copyOf(acknowledged);
+        List<String> before = shared.checker.committed();
         List<CursorPosition> batches =
                 compacted.map(CompactedTopic::acknowledged).orElse(List.of());
         return BlockingClient.start(clients, commands::backUp)
@@ -113,6 +96,10 @@ final class Backups implements AutoCloseable {
                 : restores.lastKey();
     }
 
+    boolean hasRestored() {
+        return restores.keySet().stream().anyMatch(this::isRestored);
+    }
+
     private boolean isRestored(int snapshot) {
         return clients.idOf(nameFor(snapshot)).isPresent();
     }
@@ -126,14 +113,23 @@ final class Backups implements AutoCloseable {
     }
 
     private Future<Result> restore(int snapshot) {
+        if (!shared.hasLevel(FeatureLevel.OWNERSHIP)) {
+            // The replicas must then write the same small blocks as a node of 0.4.0.
+            shared.sizes.excuse(nameFor(snapshot));
+        }
         Map<String, String> names = new TreeMap<>(Map.of(TOPIC, nameFor(snapshot)));
         compacted.ifPresent(topic -> names.put(CompactedTopic.TOPIC, compactedNameFor(snapshot)));
         return BlockingClient.start(clients, link -> commands.restore(link, snapshot, names))
                 .onSuccess(result -> restores.put(snapshot, result));
     }
 
-    /** Call it after the faults, when every command must succeed. */
-    void check() {
+    /**
+     * Call it after the faults, when every command must succeed.
+     *
+     * @param mayRestoreAll false if the snapshots have ACLs, which an anonymous client cannot
+     *     restore
+     */
+    void check(boolean mayRestoreAll) {
         if (!restores.isEmpty() && !isRestored(restores.lastKey())) {
             succeed(restore(restores.lastKey()));
         }
@@ -143,32 +139,22 @@ final class Backups implements AutoCloseable {
         if (!isRestored(oldest)) {
             succeed(restore(oldest));
         }
-        Map<CursorPosition, StoredRecord> source = read(clients, TOPIC);
-        restores.keySet().forEach(one -> compare(one, read(clients, nameFor(one)), source));
-        restores.keySet().forEach(one -> compareCompacted(one, clients, compactedNameFor(one)));
-        if (time.chance(0.3)) {
-            restoreIntoNewCluster(time.between(oldest, promised.lastKey()), source);
+        restores.keySet()
+                .forEach(one -> compare(one, clients, nameFor(one), compactedNameFor(one)));
+        if (mayRestoreAll && time.chance(0.3)) {
+            restoreIntoNewCluster(time.between(oldest, promised.lastKey()));
         }
     }
 
-    private void restoreIntoNewCluster(int snapshot, Map<CursorPosition, StoredRecord> source) {
-        var cluster = new Cluster(time, clients.cluster.setup);
+    private void restoreIntoNewCluster(int snapshot) {
+        Cluster cluster = clients.cluster.startAnother();
         var others = new Clients(cluster);
-        clients.cluster.tiering.ifPresent(first -> TieringChecks.attach(cluster, first.store));
-        boolean hasMerged =
-                clients.cluster.consensus.state().topics().values().stream()
-                        .anyMatch(topic -> topic.compaction().isPresent());
-        if (hasMerged
-                || cluster.tiering.isPresent()
-                || compacted.isPresent()
-                || clients.idOf(TransactionWorkload.RESULTS).isPresent()) {
-            cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);
-        }
-        cluster.start();
-        new Convergence(cluster).await();
         succeed(BlockingClient.start(others, link -> commands.restore(link, snapshot, Map.of())));
-        compare(snapshot, read(others, TOPIC), source);
-        compareCompacted(snapshot, others, CompactedTopic.TOPIC);
+        if (cluster.throttledNanos > 0) {
+            time.fail("a restore was slowed by the quota that it restores");
+        }
+        new DefaultQuota(others).relax();
+        compare(snapshot, others, TOPIC, CompactedTopic.TOPIC);
         new Convergence(cluster).await();
         cluster.machines.forEach(Machine::kill);
     }
@@ -181,34 +167,14 @@ final class Backups implements AutoCloseable {
         }
     }
 
-    private void compare(
-            int snapshot,
-            Map<CursorPosition, StoredRecord> restored,
-            Map<CursorPosition, StoredRecord> source) {
-        new TreeMap<>(Objects.requireNonNull(promised.get(snapshot)))
-                .forEach(
-                        (place, value) -> {
-                            StoredRecord found = restored.get(place);
-                            if (found == null
-                                    || !value.equals(found.record().payload().toString())) {
-                                time.fail(
-                                        "snapshot %d has %s at %s instead of the acknowledged %s"
-                                                .formatted(snapshot, found, place, value));
-                            }
-                        });
-        restored.forEach(
-                (place, found) -> {
-                    if (!found.equals(source.get(place))) {
-                        time.fail(
-                                "snapshot %d has %s at %s, but the cluster has %s"
-                                        .formatted(snapshot, found, place, source.get(place)));
-                    }
-                });
-    }
-
-    private void compareCompacted(int snapshot, Clients readers, String name) {
+    private void compare(int snapshot, Clients readers, String name, String compactedName) {
+        shared.checkCopy(
+                "snapshot " + snapshot,
+                readers,
+                name,
+                Objects.requireNonNull(promised.get(snapshot)));
         List<CursorPosition> batches = Objects.requireNonNull(promisedBatches.get(snapshot));
-        compacted.ifPresent(topic -> topic.checkRestored(readers, name, batches));
+        compacted.ifPresent(topic -> topic.checkRestored(readers, compactedName, batches));
     }
 
     /** Reads a whole topic. */

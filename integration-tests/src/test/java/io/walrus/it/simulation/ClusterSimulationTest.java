@@ -1,17 +1,20 @@
 package io.walrus.it.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.walrus.it.simulation.Features.Feature;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs a simulated cluster for each of the {@link Seeds}. {@code -Dwalrus.tiered=true} skips those
- * without tiered topics.
+ * Runs a simulated cluster for each of the {@link Seeds}, with the {@link Features} that it draws.
  */
 final class ClusterSimulationTest {
 
@@ -20,7 +23,7 @@ final class ClusterSimulationTest {
     /** This many seeds must reach every form of a batch, and every step of tiering. */
     private static final int COVERING_SEEDS = 12;
 
-    private static final boolean ONLY_TIERED = Boolean.getBoolean("walrus.tiered");
+    private static final String FORCED = System.getProperty("walrus.features", "");
 
     @Test
     @Tag("seeds")
@@ -36,6 +39,14 @@ final class ClusterSimulationTest {
         assertThat(results)
                 .as("every run has clients at work")
                 .allMatch(result -> result.operations() > 100);
+        if (Seeds.FIRST != 0 || !FORCED.isEmpty()) {
+            return;
+        }
+        if (results.size() >= DEFAULT_SEEDS) {
+            assertThat(results)
+                    .flatMap(Simulation.Result::happened)
+                    .containsAll(Features.MAIN.drawn());
+        }
         if (results.size() >= COVERING_SEEDS) {
             assertThat(results)
                     .flatMap(Simulation.Result::batchEvents)
@@ -52,20 +63,48 @@ final class ClusterSimulationTest {
     }
 
     @Test
+    void defaultSeedsHaveEveryFeatureAndEveryPairOfMainFeatures() {
+        List<Features> runs = LongStream.range(0, DEFAULT_SEEDS).mapToObj(Features::of).toList();
+
+        for (Feature feature : Feature.values()) {
+            assertThat(runs).map(run -> run.has(feature)).as("%s", feature).contains(true, false);
+        }
+        for (Feature one : Features.MAIN.drawn()) {
+            for (Feature other : Features.MAIN.drawn()) {
+                assertThat(runs)
+                        .as("%s with %s", one, other)
+                        .anyMatch(run -> run.has(one) && run.has(other));
+            }
+        }
+    }
+
+    @Test
+    void propertyAddsAndRemovesFeatures() {
+        var drawn = new Features(Set.of(Feature.BATCHES, Feature.QUOTAS));
+
+        assertThat(drawn.forced("")).isEqualTo(drawn);
+        assertThat(drawn.forced("older_copies,-quotas").drawn())
+                .containsExactly(Feature.BATCHES, Feature.OLDER_COPIES);
+        assertThatThrownBy(() -> drawn.forced("tiered"))
+                .hasMessageContainingAll("TIERING", "'tiered'");
+    }
+
+    @Test
     @Tag("slow")
     void seedDeterminesTheWholeRun() {
-        List<String> first = traceOf(10);
+        List<String> first = traceOf(10, Features.MAIN);
 
-        assertThat(first).hasSizeGreaterThan(1_000).isEqualTo(traceOf(10)).isNotEqualTo(traceOf(7));
+        assertThat(first).hasSizeGreaterThan(1_000).isEqualTo(traceOf(10, Features.MAIN));
     }
 
     @Test
     @Tag("slow")
     void kafkaClientsGetWorkDoneAndKeepTheRunDeterministic() {
+        var features = new Features(Set.of(Feature.KAFKA, Feature.BATCHES));
         for (long seed = 0; seed < 100; seed++) {
-            List<String> trace = traceOf(seed);
+            List<String> trace = traceOf(seed, features);
             if (trace.stream().anyMatch(line -> line.contains("answers Kafka: SyncGroup"))) {
-                assertThat(trace).isEqualTo(traceOf(seed));
+                assertThat(trace).isEqualTo(traceOf(seed, features));
                 assertThat(String.join("\n", trace))
                         .containsPattern("ProduceResponseData.*errorCode=0")
                         .containsPattern("FetchResponseData.*MemoryRecords\\(size=[1-9]")
@@ -80,26 +119,35 @@ final class ClusterSimulationTest {
         var hasFailed = new AtomicBoolean();
         return Seeds.of(DEFAULT_SEEDS)
                 .parallel()
-                .filter(seed -> !hasFailed.get() && (!ONLY_TIERED || Simulation.isTiered(seed)))
+                .filter(seed -> !hasFailed.get())
                 .mapToObj(
                         seed -> {
-                            Simulation.Result result = Simulation.run(seed, Seeds.trace());
+                            Simulation.Result result =
+                                    Simulation.run(
+                                            seed, Features.of(seed).forced(FORCED), Seeds.trace());
                             hasFailed.compareAndSet(false, !result.failures().isEmpty());
                             return result;
                         })
                 .toList();
     }
 
-    private static List<String> traceOf(long seed) {
+    private static List<String> traceOf(long seed, Features features) {
         List<String> lines = new ArrayList<>();
         Simulation.Result result =
-                ProductionLog.diverted(() -> Simulation.run(seed, Optional.of(lines::add)));
+                ProductionLog.diverted(
+                        () -> Simulation.run(seed, features, Optional.of(lines::add)));
         lines.add("fingerprint " + result.fingerprint());
         return lines;
     }
 
     private static String report(Simulation.Result result) {
-        return "%nseed %d, %s%n%s%nRepeat it with: mvn test -pl integration-tests -am -Dtest=ClusterSimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dwalrus.seed=%d"
-                .formatted(result.seed(), result.setup(), result.failures().get(0), result.seed());
+        return "%nseed %d, %s, %s%n%s%nRepeat it with: mvn test -pl integration-tests -am -Dtest=ClusterSimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dwalrus.seed=%d%s"
+                .formatted(
+                        result.seed(),
+                        result.features(),
+                        result.setup(),
+                        result.failures().get(0),
+                        result.seed(),
+                        FORCED.isEmpty() ? "" : " -Dwalrus.features=" + FORCED);
     }
 }

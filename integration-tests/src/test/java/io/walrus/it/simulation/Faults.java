@@ -71,13 +71,25 @@ final class Faults {
 
     /** Runs the cluster under faults for about that long, and then heals them all. */
     void runFor(long millis) {
+        inject(millis);
+        time.runFor(time.between(1, 3_000));
+        heal();
+    }
+
+    /** Also puts the bad machine back to its present state, halfway through the faults. */
+    void runWithOlderCopy(long millis) {
+        backUp();
+        inject(millis / 2);
+        restore();
+        runFor(millis / 2);
+    }
+
+    private void inject(long millis) {
         long end = time.millis() + millis;
         while (time.millis() < end) {
             time.runFor(time.chance(0.3) ? time.between(1, 100) : time.between(100, 2_500));
             time.oneOf(choices).run();
         }
-        time.runFor(time.between(1, 3_000));
-        heal();
     }
 
     void heal() {
@@ -294,17 +306,25 @@ final class Faults {
      */
     private void backUpOrRestore() {
         if (backup.isEmpty() || time.chance(0.2)) {
-            bad.kill();
-            time.note("node " + bad.id + " is backed up");
-            Machine.Backup made = bad.backUp();
-            bad.start();
-            if (time.runUntil(
-                    () -> bad.listening().filter(node -> node.process().isAlive()).isPresent(),
-                    CALM_MILLIS)) {
-                backup = Optional.of(made);
-            }
-            return;
+            backUp();
+        } else {
+            restore();
         }
+    }
+
+    private void backUp() {
+        bad.kill();
+        time.note("node " + bad.id + " is backed up");
+        Machine.Backup made = bad.backUp();
+        bad.start();
+        if (time.runUntil(
+                () -> bad.listening().filter(node -> node.process().isAlive()).isPresent(),
+                CALM_MILLIS)) {
+            backup = Optional.of(made);
+        }
+    }
+
+    private void restore() {
         if (time.chance(0.5)) {
             crashAll();
         } else {

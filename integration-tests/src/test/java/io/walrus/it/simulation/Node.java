@@ -237,6 +237,10 @@ final class Node {
     }
 
     void serve(Command command, boolean isPeer, Consumer<Reply> answer) {
+        if (command instanceof Command.Hello) {
+            answer.accept(new Reply.Json(hello().encode()));
+            return;
+        }
         if (command instanceof Command.Metrics) {
             answer.accept(new Reply.Json(ReportJson.write(plane().survey().report()).encode()));
             return;

@@ -81,10 +81,14 @@ final class PolicyChanges {
                 Optional.empty());
     }
 
-    /** Call it when the cluster has converged. */
-    void check() {
+    /**
+     * Call it when the cluster has converged.
+     *
+     * @param others what other administrators have set
+     */
+    void check(AccessPolicy others) {
         Set<String> stored = cluster.consensus.state().access().users().keySet();
-        AccessPolicy expected = AccessPolicy.NONE;
+        AccessPolicy expected = others;
         for (String user : users) {
             expected =
                     expected.with(

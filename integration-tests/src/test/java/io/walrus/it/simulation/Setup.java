@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.walrus.it.simulation.Features.Feature;
 import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.storage.packed.PackOptions;
@@ -7,6 +8,7 @@ import io.walrus.wal.Backend;
 import io.walrus.wal.FsyncPolicy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 
 /**
  * What a seed chooses before the run starts.
@@ -36,17 +38,22 @@ record Setup(
                 new Rewriting(PackOptions.DEFAULTS, 0, CleanerOptions.DEFAULTS);
 
         /** Scales the limits down to the tiny segments of a run. */
-        static Rewriting choose(Timeline time) {
+        static Rewriting choose(Timeline time, Features features) {
             int blockBytes = time.oneOf(List.of(100, 400, 4_000));
-            double ratioMax = time.chance(0.8) ? Double.MAX_VALUE : PackOptions.DEFAULTS.ratioMax();
+            // Tiny segments are packed although they grow, but batches must not be inflated.
+            double tolerant = features.has(Feature.BATCHES) ? 2 : Double.MAX_VALUE;
+            double ratioMax = time.chance(0.8) ? tolerant : PackOptions.DEFAULTS.ratioMax();
+            int fewSegmentsBytes = features.has(Feature.BATCHES) ? 64_000 : 2_000;
             return new Rewriting(
                     new PackOptions(1 << 20, blockBytes, 0, ratioMax, true),
                     time.oneOf(List.of(0, 0, 1, 2)),
                     new CleanerOptions(
                             time.oneOf(List.of(8, 1_000)),
-                            time.oneOf(List.of(2_000, 1 << 20)),
+                            time.oneOf(List.of(fewSegmentsBytes, 1 << 20)),
                             1 << 20,
-                            new OldSegments(2, 1, 500, 1 << 20)));
+                            features.has(Feature.MERGING)
+                                    ? new OldSegments(2, 1, 500, 1 << 20)
+                                    : OldSegments.DEFAULTS));
         }
 
         PackOptions packingOf(int nodeId) {
@@ -110,6 +117,10 @@ record Setup(
     }
 
     static Setup choose(Timeline time) {
+        return choose(time, new Features(Set.of(Feature.MERGING)));
+    }
+
+    static Setup choose(Timeline time, Features features) {
         FsyncPolicy fsync =
                 time.chance(0.65)
                         ? FsyncPolicy.each()
@@ -133,7 +144,7 @@ record Setup(
                                 Rebalancing.DEFAULT,
                                 Rebalancing.REQUESTED)),
                 time.oneOf(List.of(0, 0, 0, 0, 2, 3)),
-                Rewriting.choose(time));
+                Rewriting.choose(time, features));
     }
 
     /** Each check asks every other node, which takes most of the time of a large simulation. */

@@ -41,7 +41,11 @@ final class SimulatedStore {
         /** Some requests fail, and take effect at once, later or never. */
         FLAKY,
         /** New objects are acknowledged, but lose their second half. */
-        TRUNCATING
+        TRUNCATING,
+        /** Small requests work, such as probes, but no segment or manifest can be written. */
+        FAILING_UPLOADS,
+        /** Only the given node has the directory, which is not mounted on the others. */
+        UNSHARED
     }
 
     private final Timeline time;
@@ -60,6 +64,9 @@ final class SimulatedStore {
 
     /** The only node that the condition affects, or 0 for all. */
     private int affectedNode;
+
+    /** Counts the failures under {@link Condition#FAILING_UPLOADS}. */
+    int failedUploads;
 
     /** Runs after each request that has succeeded, with its node and a description. */
     BiConsumer<Integer, String> afterRequest = (node, request) -> {};
@@ -256,6 +263,12 @@ final class SimulatedStore {
             if (is(Condition.UNMOUNTED)) {
                 throw new IOException("the mount point is read-only");
             }
+            if (is(Condition.FAILING_UPLOADS)
+                    && verb.equals("creates")
+                    && !TieringChecks.isMarker(key)) {
+                failedUploads++;
+                throw new IOException("the connection was reset");
+            }
             request(verb, key, effect);
         }
 
@@ -289,6 +302,9 @@ final class SimulatedStore {
         }
 
         private boolean is(Condition asked) {
+            if (condition == Condition.UNSHARED) {
+                return asked == Condition.UNMOUNTED && affectedNode != process.id;
+            }
             return condition == asked && (affectedNode == 0 || affectedNode == process.id);
         }
     }

@@ -55,7 +55,8 @@ final class TieredTopics {
     }
 
     /**
-     * Skips the topic that will be compacted, and the one whose holes exist only in its replicas.
+     * Skips the topic that will be compacted, the one whose holes exist only in its replicas, and
+     * the {@link SharedTopic}, which has its own schedule.
      */
     private Future<?> tierNewTopics() {
         return Future.all(
@@ -69,7 +70,8 @@ final class TieredTopics {
                                 topic ->
                                         !topic.mayBeCompacted()
                                                 && !topic.name().startsWith(CompactedTopic.TOPIC)
-                                                && !topic.name().equals(HiddenEntries.FILTERED))
+                                                && !topic.name().equals(HiddenEntries.FILTERED)
+                                                && !topic.name().equals(SharedTopic.TOPIC))
                         .map(
                                 topic ->
                                         clients.connect()
@@ -95,7 +97,8 @@ final class TieredTopics {
         List<String> keys =
                 time.chance(0.5)
                         ? List.copyOf(checks.referenced())
-                        : topic().segments().stream()
+                        : cluster.consensus.state().topics().values().stream()
+                                .flatMap(topic -> topic.segments().stream())
                                 .flatMap(segment -> segment.remote().stream())
                                 .filter(RemoteCopy::isManifest)
                                 .flatMap(checks::keysOf)

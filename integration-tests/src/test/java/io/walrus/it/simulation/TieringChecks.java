@@ -1,8 +1,7 @@
 package io.walrus.it.simulation;
 
-import io.walrus.metadata.FeatureLevel;
-import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.FoldCommand;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.RemoteCopy;
@@ -12,6 +11,7 @@ import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.routing.peer.PeerTransport.Connection;
 import io.walrus.node.segment.tiering.GarbageDeletion;
+import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.RemoteStore;
 import java.util.HashMap;
@@ -113,8 +113,8 @@ final class TieringChecks {
      * Any node may drop the replicas once a copy is published, so it must be whole from then on.
      */
     private void check(SegmentMetadata segment, RemoteCopy copy) {
-        if (copy.isAttached()) {
-            // Its own cluster may delete it at any time.
+        if (copy.isAttached() || !begun.contains(copy.key())) {
+            // The cluster that has written it may delete it at any time.
             return;
         }
         List<String> keys = keysOf(copy).toList();

@@ -135,6 +135,34 @@ final class TransactionChecker {
         return reading;
     }
 
+    /**
+     * Returns the values whose commit has been confirmed so far, in topics that are never deleted.
+     */
+    List<String> committed() {
+        return attempts.stream()
+                .filter(attempt -> attempt.outcome == Outcome.COMMITTED)
+                .flatMap(attempt -> attempt.values.stream())
+                .toList();
+    }
+
+    /**
+     * Checks that a copy of a topic has each transaction whole or not at all. A copy of the disks
+     * may complete a commit that the original has refused since.
+     */
+    void checkCopy(String copy, Set<String> visible) {
+        for (Attempt attempt : attempts) {
+            List<String> found = attempt.values.stream().filter(visible::contains).toList();
+            if (!found.isEmpty()) {
+                Supplier<String> message = () -> "%s has %s of %s".formatted(copy, found, attempt);
+                expect(
+                        Check.ABORTED_READ,
+                        attempt.mayBeCommitted() || attempt.outcome == Outcome.REFUSED,
+                        message);
+                expect(Check.TORN_TRANSACTION, found.equals(attempt.values), message);
+            }
+        }
+    }
+
     List<Attempt> attempts() {
         return List.copyOf(attempts);
     }

@@ -10,7 +10,6 @@ import io.walrus.it.simulation.TransactionChecker.Outcome;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.TopicSettings;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.GroupCommand;
@@ -20,7 +19,6 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -54,10 +52,23 @@ final class TransactionWorkload {
 
     /** Starts the clients, in a cluster that has the newest feature level. */
     TransactionWorkload(Clients clients, Optional<KafkaPorts> kafka) {
+        this(
+                clients,
+                kafka,
+                new TransactionChecker(clients.time, clients.cluster.setup.mayLoseWrites()),
+                0.3);
+    }
+
+    /** Shares the results with the other writers that the checker knows. */
+    TransactionWorkload(
+            Clients clients,
+            Optional<KafkaPorts> kafka,
+            TransactionChecker checker,
+            double compactionChance) {
         this.clients = clients;
         this.time = clients.time;
-        this.checker = new TransactionChecker(time, clients.cluster.setup.mayLoseWrites());
-        createTopics();
+        this.checker = checker;
+        createTopics(compactionChance);
         for (int index = 0; index < 2; index++) {
             results.add(new CommittedReaders(clients, checker, RESULTS, index));
         }
@@ -83,19 +94,12 @@ final class TransactionWorkload {
         kafka.ifPresent(ports -> List.of(1, 2).forEach(version -> useKafka(ports, version)));
     }
 
-    private void createTopics() {
+    private void createTopics(double compactionChance) {
         clients.insist(new Command.Register(TASKS));
         clients.insist(new Command.Register(DRAFTS));
         clients.insist(new RecordCommand.Partitions(RESULTS, 2));
-        if (time.chance(0.3)) {
-            clients.insist(
-                    new ConfigCommand(
-                            RESULTS,
-                            Map.of(
-                                    TopicSettings.CLEANUP_POLICY,
-                                    "compact",
-                                    TopicSettings.COMPACTION_LAG_MILLIS_MAX,
-                                    "3000")));
+        if (time.chance(compactionChance)) {
+            clients.insist(new ConfigCommand(RESULTS, SharedTopic.COMPACTED));
         }
         for (int task = 0; task < TASK_COUNT; task++) {
             var at =
@@ -126,6 +130,18 @@ final class TransactionWorkload {
     private void start(String name, int pauseMillisMax, TransactionClient.Protocol protocol) {
         clients.repeat(
                 pauseMillisMax, new TransactionClient(clients, checker, name, protocol)::transact);
+    }
+
+    /** Runs one more transaction, also after the clients have stopped. */
+    Future<?> transact() {
+        var producer = new NativeTransactions(clients, CURSOR, tasks, false);
+        return new TransactionClient(clients, checker, CURSOR, producer).transact();
+    }
+
+    /** Returns whether a transaction has committed both its results and its input. */
+    boolean hasCommitted() {
+        return checker.attempts().stream()
+                .anyMatch(one -> one.input.isPresent() && one.outcome == Outcome.COMMITTED);
     }
 
     private Future<?> abandon() {
