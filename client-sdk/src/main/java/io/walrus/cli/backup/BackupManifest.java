@@ -334,6 +334,11 @@ record BackupManifest(
             return Optional.ofNullable(json.getBoolean("compressed"));
         }
 
+        /** The size of its objects in the cluster's store, or 0 if it had none. */
+        long remoteBytes() {
+            return json.getLong("remote_bytes", 0L);
+        }
+
         void markCompressed(boolean isCompressed) {
             json.put("compressed", isCompressed);
         }

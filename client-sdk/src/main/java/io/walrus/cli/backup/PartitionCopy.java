@@ -46,7 +46,7 @@ final class PartitionCopy {
     private static final double GROWTH_MAX = 4.0 / 3;
 
     /** The size of fewer bytes is not worth a request. */
-    private static final int MEASURED_BYTES_MIN = 16 << 10;
+    static final int MEASURED_BYTES_MIN = 16 << 10;
 
     /** A restore treats a larger block as one large entry. */
     static final int BLOCK_BYTES_MAX = 2 << 20;
@@ -141,6 +141,9 @@ final class PartitionCopy {
 
     /** Returns 0 if the size is unknown. */
     private long storedBytes(Segment segment) {
+        if (segment.remoteBytes() > 0) {
+            return segment.remoteBytes();
+        }
         if (usage == null) {
             usage = part.isInternal() ? Map.of() : source.usage(part);
         }

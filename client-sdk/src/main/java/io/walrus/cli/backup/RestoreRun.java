@@ -391,7 +391,7 @@ final class RestoreRun {
          */
         @Override
         public void loadUntil(long end) throws IOException {
-            var reader = new SegmentCursor(blocks, boundariesOf(segment));
+            var reader = new SegmentCursor(blocks, boundariesOf(part, segment));
             int replicas = part.replicas();
             boolean compresses = compresses(part, segment);
             while (offset < end) {
@@ -437,8 +437,12 @@ final class RestoreRun {
     /**
      * Returns the offsets that get a {@link LoadBoundary}. If any does, so does each block's end.
      */
-    private NavigableSet<Long> boundariesOf(Segment segment) {
-        return allowsBoundaries && (segment.isCompacted() || segment.wasCompressed().orElse(false))
+    private NavigableSet<Long> boundariesOf(Part part, Segment segment) {
+        // A large segment whose size on the nodes is unknown may have had compressed batches.
+        long bytes = part.blocksOf(segment).stream().mapToLong(BackupBlock::bytes).sum();
+        boolean isPresumed = bytes >= PartitionCopy.MEASURED_BYTES_MIN && compresses(part, segment);
+        return allowsBoundaries
+                        && (segment.isCompacted() || segment.wasCompressed().orElse(isPresumed))
                 ? segment.partStarts()
                 : Collections.emptyNavigableSet();
     }

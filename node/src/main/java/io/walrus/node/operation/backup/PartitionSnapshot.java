@@ -76,6 +76,7 @@ final class PartitionSnapshot {
                             .put("epoch", segment.epoch())
                             .put("count", isOpen ? cut.count() : segment.count().orElse(0));
             segment.compacted().ifPresent(result -> json.put("compacted", write(result, segment)));
+            segment.remote().ifPresent(copy -> json.put("remote_bytes", copy.bytes()));
             segments.add(!isOpen && segment.isLost(view) ? markLost(json, segment) : json);
         }
         var json =
