@@ -21,6 +21,7 @@ import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
 import io.walrus.wal.Backend;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -150,13 +152,81 @@ final class ScriptedMergedFilesTest {
                 });
     }
 
+    @Test
+    void damagedBlockOfAnOffloadedSegmentCostsOnlyItsPart(@TempDir Path dir) {
+        runWithDamagedObject(
+                2,
+                script -> {
+                    Machine only = script.cluster.machine(1);
+                    assertThat(node(only).health().verdict().toString()).contains("names a trim");
+                    assertThat(read(script, 1)).isNotInstanceOf(Reply.Err.class);
+                    assertThat(read(script, 2).toString()).contains("a trim to offset:2 ");
+                    assertThat(read(script, 3)).isNotInstanceOf(Reply.Err.class);
+
+                    script.clients.insist(new RecordCommand.Trim(TOPIC, 2));
+                    time.runFor(1_000);
+                    assertObjectServesFrom(script, 2);
+
+                    script.backUp(dir);
+                    script.backUp(dir);
+                    script.deleteAndRestore(dir);
+                    assertThat(script.read(only)).isEqualTo(written.subList(2, written.size()));
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, MERGED + 1, MERGED + 2})
+    void damagedHeaderSummaryOrFooterOfAnObjectCostsNothing(int block) {
+        runWithDamagedObject(block, script -> assertObjectServesFrom(script, 0));
+    }
+
+    /** Offloads the merged segment, changes the last byte of one of its blocks, and scrubs. */
+    private void runWithDamagedObject(int block, Consumer<Script> steps) {
+        run(
+                1,
+                cluster -> TieringChecks.attach(cluster, new SimulatedStore(time)),
+                script -> {
+                    fillAndMerge(script);
+                    int end =
+                            blocks(script, script.cluster.machine(1)).stream()
+                                    .limit(block + 1L)
+                                    .mapToInt(Buffer::length)
+                                    .sum();
+                    var tiered = new TieredScript(script);
+                    script.clients.insist(new ConfigCommand(TOPIC, TieredTopics.SETTINGS));
+                    tiered.await("the upload", () -> script.topic().firstSegment().isUploaded());
+                    String key = script.topic().firstSegment().remote().orElseThrow().key();
+                    tiered.awaitOffloaded();
+                    tiered.store.flipBit(key, end - 1);
+                    scrub(script);
+                    steps.accept(script);
+                });
+    }
+
+    private void assertObjectServesFrom(Script script, int offset) {
+        BooleanSupplier isMarked = () -> !script.topic().firstSegment().isUploaded();
+        assertThat(isMarked.getAsBoolean()).isFalse();
+        assertThat(script.read(script.cluster.machine(1)))
+                .isEqualTo(written.subList(offset, written.size()));
+        script.clients.insist(new Command.Scrub(true));
+        assertThat(time.runUntil(isMarked, 8_000)).as("marked by the scrub").isFalse();
+    }
+
+    private static Reply read(Script script, int segment) {
+        return new TieredScript(script).read(segment);
+    }
+
     private void run(int nodes, Consumer<Script> steps) {
+        run(nodes, cluster -> {}, steps);
+    }
+
+    private void run(int nodes, Consumer<Cluster> setUp, Consumer<Script> steps) {
         var cleaning =
                 new CleanerOptions(1_000, 1 << 20, 1 << 30, new OldSegments(1, 1, 500, 1 << 30));
         var rewriting = new Setup.Rewriting(PackOptions.DEFAULTS, 0, cleaning);
         Script.run(
                 time,
-                () -> new Script(time, nodes, Backend.MAPPED, rewriting, cluster -> {}),
+                () -> new Script(time, nodes, Backend.MAPPED, rewriting, setUp),
                 script -> {
                     script.cluster.levels.upgrade(FeatureLevel.OWNERSHIP);
                     script.pauseCleaners(TOPIC, 600_000);

@@ -10,6 +10,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.observe.ChangedTopics;
 import io.walrus.node.observe.ClientTopics;
+import io.walrus.node.storage.packed.ObjectSalvage;
 import io.walrus.protocol.HealthCode;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -88,9 +89,15 @@ public final class TopicFaults {
         if (segment.isGivenUp()) {
             return "";
         }
+        String advice =
+                ObjectSalvage.appliesTo(segment)
+                        ? ". It holds several merged segments, so read them before you accept the loss: if only a part is damaged, the error names a trim that keeps the rest"
+                        : "";
         return segment.isOffloaded()
-                ? ", whose object %s is missing or damaged; put it back into the object store if you have a copy"
-                        .formatted(RemoteCopy.withoutLocation(segment.remote().orElseThrow().key()))
+                ? ", whose object %s is missing or damaged; put it back into the object store if you have a copy%s"
+                        .formatted(
+                                RemoteCopy.withoutLocation(segment.remote().orElseThrow().key()),
+                                advice)
                 : ", on nodes " + segment.replicas();
     }
 

@@ -9,7 +9,10 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicName;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.read.ColdReadException;
+import io.walrus.node.storage.read.DamagedBlockException;
+import io.walrus.node.task.Failures;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
@@ -74,6 +77,24 @@ public final class ReadErrors {
                                 segment.topic(),
                                 where,
                                 acceptLoss(segment.topic())));
+    }
+
+    /** Explains why a read of a merged segment has failed, whose object is marked as missing. */
+    static Throwable ofSalvage(SegmentId segment, SegmentMetadata known, Throwable failure) {
+        Throwable cause = Failures.causeOf(failure);
+        if (cause instanceof DamagedBlockException damage) {
+            String message =
+                    "segment %d of %s is kept only in the object store, where a part of %s is damaged. Bring that object back, or use 'walrus topic trim': a trim to offset:%d removes this damage and keeps the later entries"
+                            .formatted(
+                                    segment.number(),
+                                    segment.topic(),
+                                    RemoteCopy.withoutLocation(known.remote().orElseThrow().key()),
+                                    known.baseOffset().orElseThrow() + damage.endOffset());
+            return new RefusedException(ErrorCode.GONE, message);
+        }
+        return cause instanceof SegmentStateException
+                ? new RefusedException(lost(segment, known))
+                : failure;
     }
 
     static Reply.Err givenUp(SegmentId segment, Optional<SegmentMetadata> known) {

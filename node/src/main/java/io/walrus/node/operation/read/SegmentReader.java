@@ -20,6 +20,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.ObjectSalvage;
 import io.walrus.node.storage.read.CopyReads;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
@@ -415,6 +416,13 @@ public final class SegmentReader {
             Supplier<CompletionStage<T>> here,
             AtPeer<T> there,
             Supplier<CompletionStage<T>> inStore) {
+        if (ObjectSalvage.appliesTo(known) && known.isMissing(view) && !isForwarded) {
+            return inStore.get()
+                    .exceptionallyCompose(
+                            failure ->
+                                    CompletableFuture.failedStage(
+                                            ReadErrors.ofSalvage(segment.id(), known, failure)));
+        }
         if (known.isLost(view)) {
             return CompletableFuture.failedFuture(
                     new RefusedException(ReadErrors.lost(segment.id(), known)));

@@ -5,6 +5,7 @@ import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TieringCommand;
+import io.walrus.node.storage.packed.ObjectSalvage;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Ticker;
@@ -12,14 +13,14 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Checks the objects that are marked as missing again, and records those that are back, even if
- * their segments were given up. It also records when a manifest itself is bad, which lets an
- * operator give up its segment. A partition's leader does this, one object at a time.
+ * Checks the objects that are marked as missing again, and records those that are back or whose
+ * damage was trimmed, even if their segments were given up. It also records when a manifest itself
+ * is bad, which lets an operator give up its segment. A partition's leader does this, one object at
+ * a time.
  *
  * <p>Any thread may call; nothing blocks. Only the rounds use {@link #checks}.
  */
@@ -30,7 +31,7 @@ final class MissingObjects {
     /** Each check of a damaged object reads all of it. */
     private static final long PAUSE_MILLIS_MAX = 600_000;
 
-    private record Check(SegmentMetadata row, long dueMillis, long pauseMillis) {}
+    private record Check(SegmentMetadata row, long dueMillis, long pauseMillis, long damagedEnd) {}
 
     private final TieringNode node;
     private final Transfers transfers;
@@ -85,20 +86,22 @@ final class MissingObjects {
         // An outage decides nothing, and health already reports it.
         return check(new SegmentId(partition, row.number()), row)
                 .whenComplete(
-                        (done, failure) -> {
-                            pending.put(row.remote().orElseThrow().key(), postponed(first));
+                        (damagedEnd, failure) -> {
+                            long end = failure == null ? damagedEnd : ObjectSalvage.UNREADABLE;
+                            pending.put(row.remote().orElseThrow().key(), postponed(first, end));
                             turns.after(partition, 0);
                         });
     }
 
-    private Check postponed(Check check) {
+    private Check postponed(Check check, long damagedEnd) {
         return new Check(
                 check.row(),
                 node.monotonicMillis() + check.pauseMillis(),
-                retry.after(check.pauseMillis()));
+                retry.after(check.pauseMillis()),
+                damagedEnd);
     }
 
-    /** A segment that has changed is due at once. */
+    /** A segment that has changed, or whose damage was trimmed, is due at once. */
     private Map<String, Check> refresh(String partition) {
         Map<String, Check> known = checks.getOrDefault(partition, Map.of());
         var pending = new HashMap<String, Check>();
@@ -107,21 +110,36 @@ final class MissingObjects {
             Check check = known.get(key);
             pending.put(
                     key,
-                    check != null && check.row().equals(row)
+                    check != null
+                                    && check.row().equals(row)
+                                    && node.trimmedOffsets(partition, row, 0) < check.damagedEnd()
                             ? check
-                            : new Check(row, node.monotonicMillis(), PAUSE_MILLIS_MIN));
+                            : new Check(
+                                    row,
+                                    node.monotonicMillis(),
+                                    PAUSE_MILLIS_MIN,
+                                    ObjectSalvage.UNREADABLE));
         }
         checks.compute(partition, (same, old) -> pending.isEmpty() ? null : pending);
         return pending;
     }
 
-    private CompletionStage<Void> check(SegmentId id, SegmentMetadata row) {
+    /** Returns how many offsets must be trimmed before another check is worthwhile. */
+    private CompletionStage<Long> check(SegmentId id, SegmentMetadata row) {
         RemoteCopy copy = row.remote().orElseThrow();
-        CompletionStage<Boolean> checked =
-                copy.isManifest()
-                        ? ManifestSearch.readOrRebuild(node, row).thenApply(Optional::isPresent)
-                        : transfers.isIntact(copy, row.count().orElseThrow(), true);
-        return checked.thenCompose(isIntact -> record(id, copy, isIntact));
+        if (copy.isManifest()) {
+            return ManifestSearch.readOrRebuild(node, row)
+                    .thenCompose(found -> record(id, copy, found.isPresent()))
+                    .thenApply(done -> ObjectSalvage.UNREADABLE);
+        }
+        return transfers
+                .damagedEnd(row, copy, row.count().orElseThrow(), true)
+                .thenCompose(
+                        end ->
+                                end <= node.trimmedOffsets(id.topic(), row, 0)
+                                        ? record(id, copy, true)
+                                                .thenApply(done -> ObjectSalvage.UNREADABLE)
+                                        : CompletableFuture.completedStage(end));
     }
 
     /**

@@ -52,7 +52,11 @@ final class ObjectAudit {
             return CompletableFuture.completedStage(afterDamage(pass, target, 0));
         }
         if (!copy.isManifest()) {
-            return check(pass, target, copy, target.row().count().orElseThrow());
+            SegmentMetadata row = target.row();
+            return check(
+                    pass,
+                    target,
+                    new Manifest.Piece(row.number(), 0, row.size().orElseThrow(), copy));
         }
         if (!copy.key().equals(manifestKey)) {
             return paced(copy.tailBytes(), node.manifestOf(target.row()))
@@ -62,7 +66,7 @@ final class ObjectAudit {
                 pieces.stream()
                         .filter(one -> one.number() <= target.place().segment())
                         .reduce(pieces.get(0), (earlier, later) -> later);
-        return check(pass, target, piece.copy(), piece.size().entries());
+        return check(pass, target, piece);
     }
 
     /** Moves past the target's object, or past all pieces of a manifest that could not be read. */
@@ -105,13 +109,14 @@ final class ObjectAudit {
     }
 
     private CompletionStage<ObjectPass> check(
-            ObjectPass pass, Target target, RemoteCopy object, long count) {
+            ObjectPass pass, Target target, Manifest.Piece piece) {
+        RemoteCopy object = piece.copy();
         boolean readsAll = pass.readsInFull(object);
         long readBytes = readsAll ? object.bytes() : 0;
         return (readsAll ? CompletableFuture.completedStage(false) : isListed(object))
-                .thenCompose(isListed -> readUnless(isListed, object, count, readsAll))
+                .thenCompose(isListed -> readUnless(isListed, target, piece, readsAll))
                 // A single mismatch may be a fault of the network.
-                .thenCompose(isIntact -> readUnless(isIntact, object, count, readsAll))
+                .thenCompose(isIntact -> readUnless(isIntact, target, piece, readsAll))
                 .thenCompose(isIntact -> record(pass, target, isIntact, readBytes));
     }
 
@@ -128,12 +133,17 @@ final class ObjectAudit {
     }
 
     private CompletionStage<Boolean> readUnless(
-            boolean isIntact, RemoteCopy object, long count, boolean readsAll) {
-        return isIntact
-                ? CompletableFuture.completedStage(true)
-                : paced(
+            boolean isIntact, Target target, Manifest.Piece piece, boolean readsAll) {
+        if (isIntact) {
+            return CompletableFuture.completedStage(true);
+        }
+        RemoteCopy object = piece.copy();
+        long trimmed = node.trimmedOffsets(target.place().topic(), target.row(), piece.start());
+        return paced(
                         readsAll ? object.bytes() : object.tailBytes(),
-                        transfers.isIntact(object, count, readsAll));
+                        transfers.damagedEnd(
+                                target.row(), object, piece.size().entries(), readsAll))
+                .thenApply(damagedEnd -> damagedEnd <= trimmed);
     }
 
     private CompletionStage<Boolean> isListed(RemoteCopy object) {

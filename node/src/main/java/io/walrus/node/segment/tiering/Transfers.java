@@ -3,8 +3,10 @@ package io.walrus.node.segment.tiering;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Reason;
@@ -14,6 +16,7 @@ import io.walrus.node.storage.copy.SealedProducers;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.ObjectCheck;
 import io.walrus.node.storage.packed.ObjectEncoder;
+import io.walrus.node.storage.packed.ObjectSalvage;
 import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.Stages;
@@ -72,6 +75,33 @@ final class Transfers {
     CompletionStage<Boolean> isIntact(RemoteCopy copy, long count, boolean readsAll) {
         var check = new ObjectCheck(copy, count, readsAll);
         return Stages.repeat(() -> checkRange(copy.key(), check)).thenApply(done -> check.finish());
+    }
+
+    /**
+     * Returns how many offsets must be trimmed from an object of a segment for it to count as
+     * intact, or {@link ObjectSalvage#UNREADABLE}. Fails during an outage.
+     */
+    CompletionStage<Long> damagedEnd(
+            SegmentMetadata row, RemoteCopy object, long count, boolean readsAll) {
+        return isIntact(object, count, readsAll)
+                .thenCompose(
+                        isIntact ->
+                                isIntact
+                                        ? CompletableFuture.completedStage(0L)
+                                        : salvage(row, object, count));
+    }
+
+    /** A segment with replicas is uploaded again, and older nodes would mark any damage again. */
+    private CompletionStage<Long> salvage(SegmentMetadata row, RemoteCopy object, long count) {
+        if (!row.isOffloaded()
+                || row.generation() == 0
+                || node.view().featureLevel() < FeatureLevel.OWNERSHIP) {
+            return CompletableFuture.completedStage(ObjectSalvage.UNREADABLE);
+        }
+        var slice = new TimeSlice(node.scheduler());
+        return node.readOr(
+                ObjectSalvage.UNREADABLE,
+                objects -> new ObjectSalvage(objects, object, count, slice).damagedEnd());
     }
 
     void stop() {

@@ -25,22 +25,31 @@ public final class ObjectLayout {
     private final PackedIndex index;
     private final Optional<SegmentSummary> summary;
 
-    /**
-     * @param end the last bytes of the object, which include its tail
-     */
-    public ObjectLayout(Bytes end, long objectBytes, int tailBytes, long count) {
-        long base = objectBytes - end.length();
-        footer = PackedFooter.endOf(end.copy(end.length() - tailBytes, end.length()));
-        storedIndex = cut(end, footer.indexPosition() - base, end.length());
+    private ObjectLayout(StoredBlock storedIndex, Optional<SegmentSummary> summary, long count) {
+        this.footer = PackedFooter.endOf(storedIndex.bytes());
+        this.storedIndex = storedIndex;
+        this.summary = summary;
         if (footer.count() != count || storedIndex.format() != FORMAT) {
             throw StoredBlock.damaged(
                     "expected %d offsets in format %d, found %d in format %d"
                             .formatted(count, FORMAT, footer.count(), storedIndex.format()));
         }
-        index = PackedIndex.decode(storedIndex);
-        summary =
-                cut(end, positionOf(blockCount()) - base, footer.indexPosition() - base)
-                        .readSummary();
+        this.index = PackedIndex.decode(storedIndex);
+    }
+
+    /**
+     * @param end the last bytes of the object, which include its tail
+     */
+    public static ObjectLayout of(Bytes end, long objectBytes, int tailBytes, long count) {
+        int tailAt = end.length() - tailBytes;
+        PackedFooter footer = PackedFooter.endOf(end.copy(tailAt, end.length()));
+        long indexAt = footer.indexPosition() - (objectBytes - end.length());
+        return new ObjectLayout(
+                cut(end, indexAt, end.length()), cut(end, tailAt, indexAt).readSummary(), count);
+    }
+
+    static ObjectLayout ofMerged(StoredBlock index, long count) {
+        return new ObjectLayout(index, Optional.empty(), count);
     }
 
     /** Empty if the segment was merged before its upload. */
@@ -57,6 +66,11 @@ public final class ObjectLayout {
         return offset < footer.count() ? index.blockOf(offset) : blockCount();
     }
 
+    /** The offset at which the next block starts, or else the segment's count. */
+    public long endOf(int block) {
+        return index.endOf(block, footer.count());
+    }
+
     public long positionOf(int block) {
         return index.positionOf(block + 1);
     }
@@ -67,18 +81,28 @@ public final class ObjectLayout {
      */
     public IntFunction<StoredBlock> split(
             Bytes bytes, long position, int first, int end, TimeSlice slice) {
-        IntFunction<StoredBlock> blocks =
-                number ->
-                        cut(
-                                bytes,
-                                positionOf(number) - position,
-                                positionOf(number + 1) - position);
+        IntFunction<StoredBlock> blocks = blocksIn(bytes, position);
         for (int number = first; number < end; number++) {
             slice.yieldIfOver();
-            PackedSegment.requireFirst(
-                    index.rows().get(number), new BatchBlock(blocks.apply(number)).firstOffset());
+            checked(number, blocks.apply(number));
         }
         return blocks;
+    }
+
+    /** Like {@link #split}, but a block is checked only when it is copied. */
+    public IntFunction<StoredBlock> splitDamaged(Bytes bytes, long position) {
+        IntFunction<StoredBlock> blocks = blocksIn(bytes, position);
+        return number -> checked(number, blocks.apply(number));
+    }
+
+    private IntFunction<StoredBlock> blocksIn(Bytes bytes, long position) {
+        return number ->
+                cut(bytes, positionOf(number) - position, positionOf(number + 1) - position);
+    }
+
+    StoredBlock checked(int number, StoredBlock block) {
+        PackedSegment.requireFirst(index.rows().get(number), new BatchBlock(block).firstOffset());
+        return block;
     }
 
     /** Returns a reader of the entries, which shares the caches of the node's own segments. */

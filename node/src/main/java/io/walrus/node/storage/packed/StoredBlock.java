@@ -42,9 +42,10 @@ public final class StoredBlock {
     /** More than the largest entry. It bounds what a malformed block can make a reader allocate. */
     static final int SECTION_BYTES_MAX = 65 << 20;
 
+    static final int HEAD_BYTES = 2;
+    static final int SECTION_HEAD_BYTES = 12;
+
     private static final int VERSION_MAX = 2;
-    private static final int HEAD_BYTES = 2;
-    private static final int SECTION_HEAD_BYTES = 12;
     private static final int CHECKSUM_AT = 8;
 
     private final ByteBuffer bytes;

@@ -203,6 +203,18 @@ final class Downloads {
     }
 
     /**
+     * Drops a damaged range that has had its turn, and then throws a {@link Miss}. Retrying readers
+     * would otherwise keep it after the object was put back.
+     */
+    synchronized void requireRecent(ObjectRange<?> range) {
+        Slot slot = slots.get(range.id());
+        if (slot != null && slot.hasBeen(State.ARRIVED, TURN_MILLIS)) {
+            remove(slot);
+            throw new Miss(range);
+        }
+    }
+
+    /**
      * Requests a range, and returns the error for the read that has missed it.
      *
      * @param whenMissing runs if the download finds the object missing or damaged

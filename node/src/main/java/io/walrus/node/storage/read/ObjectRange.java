@@ -19,10 +19,21 @@ import java.util.function.BiFunction;
  * What one request reads of an object.
  *
  * @param parser checks the bytes, and throws a {@link WalException} if they are damaged
+ * @param salvage returns what is usable of bytes that the parser has refused twice
  */
-record ObjectRange<T>(Id id, Class<T> type, BiFunction<RangeBytes, TimeSlice, T> parser) {
+record ObjectRange<T>(
+        Id id, Class<T> type, BiFunction<RangeBytes, TimeSlice, T> parser, Salvage<T> salvage) {
 
     record Id(String key, long position, int length) {}
+
+    @FunctionalInterface
+    interface Salvage<T> {
+        Optional<T> of(RangeBytes bytes, ObjectStore store, TimeSlice slice) throws IOException;
+    }
+
+    ObjectRange(Id id, Class<T> type, BiFunction<RangeBytes, TimeSlice, T> parser) {
+        this(id, type, parser, (bytes, store, slice) -> Optional.empty());
+    }
 
     static ObjectRange<Manifest> ofManifest(SegmentMetadata row) {
         RemoteCopy copy = row.remote().orElseThrow();
@@ -34,7 +45,7 @@ record ObjectRange<T>(Id id, Class<T> type, BiFunction<RangeBytes, TimeSlice, T>
                                 .orElseThrow(ObjectRange::damagedManifest));
     }
 
-    /** Completes with empty if the object is missing, or if two downloads in a row are damaged. */
+    /** Completes with empty if the object is missing, or if two downloads in a row are unusable. */
     CompletionStage<Optional<T>> download(RemoteStore remote, RangeBytes bytes, TimeSlice slice) {
         return remote.call(RemoteStore.Lane.READS, store -> readTwice(store, bytes, slice))
                 .exceptionallyCompose(
@@ -46,11 +57,11 @@ record ObjectRange<T>(Id id, Class<T> type, BiFunction<RangeBytes, TimeSlice, T>
 
     private Optional<T> readTwice(ObjectStore store, RangeBytes bytes, TimeSlice slice)
             throws IOException {
-        Optional<T> first = read(store, bytes, slice);
-        return first.isPresent() ? first : read(store, bytes, slice);
+        Optional<T> first = read(store, bytes, slice, false);
+        return first.isPresent() ? first : read(store, bytes, slice, true);
     }
 
-    private Optional<T> read(ObjectStore store, RangeBytes bytes, TimeSlice slice)
+    private Optional<T> read(ObjectStore store, RangeBytes bytes, TimeSlice slice, boolean isLast)
             throws IOException {
         ObjectStore.Receiver receiver =
                 (position, piece, count) -> {
@@ -64,7 +75,7 @@ record ObjectRange<T>(Id id, Class<T> type, BiFunction<RangeBytes, TimeSlice, T>
                     : Optional.empty();
         } catch (WalException refused) {
             if (StorageFailures.isDamage(refused)) {
-                return Optional.empty();
+                return isLast ? salvage.of(bytes, store, slice) : Optional.empty();
             }
             throw refused;
         }

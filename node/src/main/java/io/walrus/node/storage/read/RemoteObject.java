@@ -1,13 +1,16 @@
 package io.walrus.node.storage.read;
 
 import io.walrus.metadata.RemoteCopy;
+import io.walrus.node.storage.engine.StorageFailures;
 import io.walrus.node.storage.packed.DescriptionCache;
 import io.walrus.node.storage.packed.ObjectLayout;
+import io.walrus.node.storage.packed.ObjectSalvage;
 import io.walrus.node.storage.packed.PackedSegment;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.StoredBlock;
 import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.storage.remote.Manifest.Piece;
+import io.walrus.wal.WalException;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -15,7 +18,8 @@ import java.util.function.IntFunction;
 
 /**
  * An opened object with entries, which is divided into ranges of whole blocks. Thread-safe. Its
- * reader throws a {@link Downloads.Miss} at a range that has not arrived.
+ * reader throws a {@link Downloads.Miss} at a range that has not arrived, and a {@link
+ * DamagedBlockException} at a damaged block of a merged segment.
  */
 final class RemoteObject implements DescriptionCache.Item {
 
@@ -65,12 +69,16 @@ final class RemoteObject implements DescriptionCache.Item {
                 Blocks.class,
                 (bytes, slice) -> {
                     var layout =
-                            new ObjectLayout(
+                            ObjectLayout.of(
                                     bytes, copy.bytes(), copy.tailBytes(), piece.size().entries());
                     return new Blocks(
                             layout,
                             layout.split(bytes, 0, 0, isWhole ? layout.blockCount() : 0, slice));
-                });
+                },
+                (bytes, store, slice) ->
+                        new ObjectSalvage(store, copy, piece.size().entries(), slice)
+                                .layout()
+                                .flatMap(layout -> salvaged(layout, bytes, 0)));
     }
 
     private void divide(String key, long count) {
@@ -91,7 +99,14 @@ final class RemoteObject implements DescriptionCache.Item {
                 new ObjectRange.Id(key, position, (int) (layout.positionOf(end) - position)),
                 Blocks.class,
                 (bytes, slice) ->
-                        new Blocks(layout, layout.split(bytes, position, first, end, slice)));
+                        new Blocks(layout, layout.split(bytes, position, first, end, slice)),
+                (bytes, store, slice) -> salvaged(layout, bytes, position));
+    }
+
+    private static Optional<Blocks> salvaged(ObjectLayout layout, RangeBytes bytes, long position) {
+        return layout.summary().isEmpty()
+                ? Optional.of(new Blocks(layout, layout.splitDamaged(bytes, position)))
+                : Optional.empty();
     }
 
     PackedSegment reader() {
@@ -120,6 +135,15 @@ final class RemoteObject implements DescriptionCache.Item {
     }
 
     private StoredBlock block(int number) {
-        return downloads.get(ranges.higherEntry(number).getValue()).blocks().apply(number);
+        ObjectRange<Blocks> range = ranges.higherEntry(number).getValue();
+        try {
+            return downloads.get(range).blocks().apply(number);
+        } catch (WalException refused) {
+            if (!StorageFailures.isDamage(refused)) {
+                throw refused;
+            }
+            downloads.requireRecent(range);
+            throw new DamagedBlockException(layout.endOf(number));
+        }
     }
 }

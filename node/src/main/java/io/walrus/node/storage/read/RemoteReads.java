@@ -14,6 +14,7 @@ import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.DescriptionCache;
 import io.walrus.node.storage.packed.DescriptionCache.Reload;
+import io.walrus.node.storage.packed.ObjectSalvage;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.TimestampIndex;
 import io.walrus.node.storage.producer.ProducerHistoryFormat;
@@ -34,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Reads the copies of segments in the object store.
@@ -187,7 +189,7 @@ public final class RemoteReads implements CopyReads {
             this.segment = segment;
             this.row =
                     segment.knownIn(view)
-                            .filter(SegmentMetadata::isUploaded)
+                            .filter(known -> known.isUploaded() || ObjectSalvage.appliesTo(known))
                             .orElseThrow(
                                     () ->
                                             new SegmentStateException(
@@ -201,8 +203,36 @@ public final class RemoteReads implements CopyReads {
             try {
                 return work.apply(this);
             } catch (Downloads.Miss miss) {
-                throw downloads.request(
-                        miss, segment, markMissing(segment.id(), whole.copy().key()));
+                throw downloads.request(miss, segment, reportOfLoss());
+            } catch (DamagedBlockException damage) {
+                if (!row.isUploaded()) {
+                    throw damage;
+                }
+                reportOfLoss().run();
+                throw new SegmentStateException(
+                        "an object of %s is damaged; try again".formatted(segment));
+            }
+        }
+
+        private Runnable reportOfLoss() {
+            return row.isUploaded() ? markMissing(segment.id(), whole.copy().key()) : () -> {};
+        }
+
+        /** Runs a read from an offset of a piece, and treats trimmed damage as holes. */
+        private long pastTrimmedDamage(Piece piece, long offset, LongUnaryOperator read) {
+            long from = offset;
+            while (true) {
+                try {
+                    return read.applyAsLong(from);
+                } catch (DamagedBlockException damage) {
+                    long trimmed = ObjectSalvage.trimmedOffsets(topic, row, piece.start());
+                    if (!row.isOffloaded()
+                            || damage.endOffset() <= from
+                            || damage.endOffset() > trimmed) {
+                        throw damage;
+                    }
+                    from = damage.endOffset();
+                }
             }
         }
 
@@ -252,7 +282,8 @@ public final class RemoteReads implements CopyReads {
             return new ReadPass.Source() {
                 @Override
                 public long visit(long offset, EntryVisitor visitor) {
-                    return object.reader().visit(offset, visitor);
+                    return pastTrimmedDamage(
+                            piece, offset, at -> object.reader().visit(at, visitor));
                 }
 
                 @Override
@@ -290,10 +321,20 @@ public final class RemoteReads implements CopyReads {
                     return piece.start()
                             + (piece.size().oldestMillis() >= epochMillis
                                     ? 0
-                                    : objects.open(piece).reader().offsetAtTime(epochMillis));
+                                    : offsetAtTime(piece, epochMillis));
                 }
             }
             return count;
+        }
+
+        /**
+         * The search reads only the block with the answer, so its end stands in for a damaged one.
+         */
+        private long offsetAtTime(Piece piece, long millis) {
+            return pastTrimmedDamage(
+                    piece,
+                    0,
+                    at -> at > 0 ? at : objects.open(piece).reader().offsetAtTime(millis));
         }
 
         long offsetAtTimestamp(long from, long millis) {
@@ -303,7 +344,10 @@ public final class RemoteReads implements CopyReads {
             for (Piece piece : objects.piecesFrom(row, from)) {
                 if (piece.copy().timestampMillisMax() >= millis) {
                     long found =
-                            timestampsOf(piece).offsetAt(Math.max(0, from - piece.start()), millis);
+                            pastTrimmedDamage(
+                                    piece,
+                                    Math.max(0, from - piece.start()),
+                                    at -> timestampsOf(piece).offsetAt(at, millis));
                     if (found < piece.size().entries()) {
                         return piece.start() + found;
                     }
@@ -320,7 +364,10 @@ public final class RemoteReads implements CopyReads {
                                 latest,
                                 from <= piece.start()
                                         ? piece.copy().timestampMillisMax()
-                                        : timestampsOf(piece).latest(from - piece.start()));
+                                        : pastTrimmedDamage(
+                                                piece,
+                                                from - piece.start(),
+                                                timestampsOf(piece)::latest));
             }
             return latest;
         }
