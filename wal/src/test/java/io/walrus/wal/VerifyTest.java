@@ -7,6 +7,7 @@ import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.SimulatedDisk;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -96,6 +97,33 @@ final class VerifyTest {
         assertThat(damage().file()).isEqualTo(file);
         wal.close();
         wal = open();
+        damage();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void sealedFileWithoutItsFirstSectorLosesOnlyTheEntriesInIt(int number) {
+        fill(false);
+        wal.seal(TOPIC);
+        Path file = files().get(number);
+        wal.close();
+        open().close();
+        for (long at = 0; at < 512; at++) {
+            disk.flipBit(file, 8 * at);
+        }
+        wal = open();
+
+        int lost = 0;
+        for (int n = 0; n < ENTRIES; n++) {
+            try {
+                assertThat(wal.readAt(TOPIC, n, 1).get(0).payload())
+                        .isEqualTo(ByteBuffer.wrap(LogOnDisk.bytes(LogOnDisk.text(n))));
+            } catch (WalException refused) {
+                assertThat(refused.kind()).isEqualTo(WalException.Kind.DAMAGED);
+                lost++;
+            }
+        }
+        assertThat(lost).isBetween(1, 10);
         damage();
     }
 

@@ -15,7 +15,7 @@ import java.nio.file.Path;
  * @param header null if it is damaged and could not be made anew
  * @param mark how much was durable for sure
  * @param bytes its size
- * @param damaged its header is; one that is there was made anew from the first frame
+ * @param damaged its header is; one that is there was rebuilt from a frame
  * @param ahead it was made ahead and never begun, as its own mark says
  * @param unwritten it has no header, and nothing in it was ever durable
  */
@@ -40,6 +40,11 @@ public record RecoveredFile(
 
     public Path path() {
         return file.path();
+    }
+
+    /** Returns whether the first frame is intact. The header must be known. */
+    public boolean hasFirstFrame(DiskFile opened) throws IOException {
+        return new HeaderlessFile(opened, header.streamId()).headerByFirstFrame(file.seq()) != null;
     }
 
     /** Returns null if the file has no valid header. */

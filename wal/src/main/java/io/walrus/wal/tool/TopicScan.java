@@ -143,21 +143,24 @@ final class TopicScan {
             stop();
             return;
         }
-        if (file.damaged()) {
+        if (file.header() == null) {
             damaged(
                     file.path(),
                     0,
-                    file.header() == null
-                            ? "the file header is damaged, so the file's entries cannot be read"
-                            : "the file header is damaged, but can be rebuilt "
-                                    + "from the first frame; nothing is lost");
-        }
-        if (file.header() == null) {
+                    "the file header is damaged, so the file's entries cannot be read");
             nextOffset = -1;
             return;
         }
         checkStart(file);
         try (DiskFile opened = log.disk().openReadOnly(file.path())) {
+            if (file.damaged()) {
+                damaged(
+                        file.path(),
+                        0,
+                        file.hasFirstFrame(opened)
+                                ? "the file header is damaged, but can be rebuilt from the first frame; nothing is lost"
+                                : "the file header and the first frame are damaged, but later frames can be read");
+            }
             var scan = new FrameScan(ChannelFileIo.wideWindow(opened), file.used());
             scan.run(
                     (bytes, at) -> {

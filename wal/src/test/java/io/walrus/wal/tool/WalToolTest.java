@@ -263,6 +263,22 @@ class WalToolTest {
     }
 
     @Test
+    void aSealedFileWithoutItsHeaderAndFirstFrameReportsTheLoss() throws IOException {
+        try (Wal wal = Wal.open(options())) {
+            wal.append("short", utf8("lost"));
+            wal.append("short", utf8("kept"));
+            wal.seal("short");
+        }
+        flip(file("0000000000000003/00000001.log"), 0);
+        flip(file("0000000000000003/00000001.log"), 64);
+
+        assertThat(run("verify", log())).isEqualTo(WalTool.DAMAGED);
+        assertThat(out).contains("entries 0 to 0 are lost").doesNotContain("nothing is lost");
+        run("dump", log(), "--topic", "short");
+        assertThat(out).contains("kept");
+    }
+
+    @Test
     void aMissingFileOfASealedTopicIsDamage() throws IOException {
         Files.delete(file("0000000000000002/00000001.log"));
         assertThat(run("verify", log())).isEqualTo(WalTool.DAMAGED);
