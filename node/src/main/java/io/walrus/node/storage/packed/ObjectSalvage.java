@@ -33,7 +33,7 @@ public final class ObjectSalvage {
         T run() throws IOException;
     }
 
-    private final ObjectStore store;
+    private final ObjectTail.Source source;
     private final RemoteCopy copy;
     private final long count;
     private final TimeSlice slice;
@@ -45,7 +45,11 @@ public final class ObjectSalvage {
      * @param count the segment's range of offsets
      */
     public ObjectSalvage(ObjectStore store, RemoteCopy copy, long count, TimeSlice slice) {
-        this.store = store;
+        this((position, length) -> store.read(copy.key(), position, length), copy, count, slice);
+    }
+
+    ObjectSalvage(ObjectTail.Source source, RemoteCopy copy, long count, TimeSlice slice) {
+        this.source = source;
         this.copy = copy;
         this.count = count;
         this.slice = slice;
@@ -134,7 +138,7 @@ public final class ObjectSalvage {
         slice.yieldIfOver();
         if (from < windowPosition || end > windowPosition + window.length) {
             long length = Math.min(copy.bytes() - from, Math.max(READ_BYTES, end - from));
-            window = store.read(copy.key(), from, (int) length);
+            window = source.read(from, (int) length);
             windowPosition = from;
             if (from + window.length < end) {
                 throw outside(from + window.length, from, end);
