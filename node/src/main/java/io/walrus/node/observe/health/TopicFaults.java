@@ -1,8 +1,8 @@
 package io.walrus.node.observe.health;
 
-import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Loss;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicKind;

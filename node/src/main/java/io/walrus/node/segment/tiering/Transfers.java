@@ -194,6 +194,7 @@ final class Transfers {
         }
 
         private CompletionStage<Void> discard(Throwable failure) {
+            encoder.abort();
             ObjectStore.Upload unfinished = upload;
             if (unfinished == null) {
                 return CompletableFuture.failedStage(failure);

@@ -149,7 +149,7 @@ final class BlockCache {
         return budget.limitBytes() / 8;
     }
 
-    /** Counts memory that a read needs briefly, even beyond the budget. The caller closes it. */
+    /** Counts memory that is needed briefly, even beyond the budget. The caller closes it. */
     synchronized Reservation charge(long bytes) {
         Reservation charged = budget.newReservation();
         charged.add(bytes);

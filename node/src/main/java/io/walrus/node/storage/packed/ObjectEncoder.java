@@ -96,6 +96,13 @@ public final class ObjectEncoder {
         return writer == null ? copyBlock() : encodeBlock(writer);
     }
 
+    /** Releases the memory of an unfinished object. Does not block. */
+    public void abort() {
+        if (writer != null) {
+            writer.abort();
+        }
+    }
+
     public boolean isFinished() {
         return index.isPresent();
     }

@@ -199,8 +199,8 @@ public final class PackedSegments {
     }
 
     /**
-     * Sets the budget of the blocks that readers have decompressed. The cache of descriptions may
-     * take as much again.
+     * Sets the budget of the blocks that readers have decompressed or writers have buffered. The
+     * cache of descriptions may take as much again.
      */
     public void chargeTo(MemoryBudget budget) {
         cache.chargeTo(budget);
@@ -269,7 +269,8 @@ public final class PackedSegments {
                         written,
                         compresses,
                         blockBytes,
-                        new TimeSlice(scheduler));
+                        new TimeSlice(scheduler),
+                        cache.charge(0));
         PackedWriter earlier = writers.put(segment, writer);
         try {
             if (earlier != null) {
@@ -306,7 +307,8 @@ public final class PackedSegments {
                 codec.inFormat2(true),
                 compresses,
                 blockBytes,
-                new TimeSlice(scheduler));
+                new TimeSlice(scheduler),
+                cache.charge(0));
     }
 
     /** The number of blocks here, including the header and the index; 0 if there are none. */

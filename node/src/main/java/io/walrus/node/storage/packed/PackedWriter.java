@@ -6,6 +6,7 @@ import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.SegmentSummary;
+import io.walrus.node.task.Reservation;
 import io.walrus.node.task.TimeSlice;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
@@ -93,6 +94,12 @@ public final class PackedWriter {
     /** The memory of a block whose entries were all appended together. */
     private static final int BATCH_BYTES_MAX = 4 << 20;
 
+    /** A growing buffer doubles its capacity. */
+    private static final int BUFFERED_COPIES = 2;
+
+    /** A batch then also exists divided, as sections, compressed, and decompressed again. */
+    private static final int ENCODING_COPIES = BUFFERED_COPIES + 4;
+
     private record Encoded(PackedBlock entries, StoredBlock stored) {}
 
     private final Sink sink;
@@ -102,6 +109,7 @@ public final class PackedWriter {
     private final BlockCodec compressingCodec;
     private final int blockBytes;
     private final TimeSlice slice;
+    private final Reservation memory;
     private final PackedIndex index = new PackedIndex();
     private final CRC32C checksum = new CRC32C();
 
@@ -125,7 +133,9 @@ public final class PackedWriter {
             BlockCodec codec,
             boolean compresses,
             int blockBytes,
-            TimeSlice slice) {
+            TimeSlice slice,
+            Reservation memory) {
+        this.memory = memory;
         this.slice = slice;
         this.sink = sink;
         this.segment = segment;
@@ -174,6 +184,17 @@ public final class PackedWriter {
         }
         block.add(offset, appendedMillis, stored);
         nextOffset = offset + 1;
+        charge(BUFFERED_COPIES);
+    }
+
+    /**
+     * Counts a batch that exceeds a block, even beyond the budget. Waiting could stall a small
+     * heap, and dividing the batch would give replicas different blocks.
+     */
+    private void charge(int copies) {
+        if (mayGrow() && block.memoryBytes() > blockBytes) {
+            memory.resize((long) copies * block.memoryBytes());
+        }
     }
 
     /** Format 1 is written only while the cluster stores no compressed batches. */
@@ -238,6 +259,7 @@ public final class PackedWriter {
     /** Refuses further writes, and leaves the stream to the caller. */
     synchronized void close() {
         isClosed = true;
+        memory.close();
         sink.closed(this);
     }
 
@@ -256,7 +278,9 @@ public final class PackedWriter {
         if (block.count() == 0) {
             return;
         }
+        charge(ENCODING_COPIES);
         writeEntries(block);
+        memory.resize(0);
         batchStart = 0;
         if (block.entryBytes() > blockBytes) {
             block = new PackedBlock(0, blockBytes);

@@ -3,6 +3,7 @@ package io.walrus.node.storage.packed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.wal.Entry;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +41,27 @@ final class PackedWriterTest extends PackedFixture {
         SegmentStore store = open("a", PackOptions.DEFAULTS);
 
         assertThat(write(store, batches(30_000, 8), true, share)).isEqualTo(4 * BATCHES);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void bufferedBatchIsChargedEvenBeyondTheBudget(boolean aborts) {
+        SegmentStore store = open("a", PackOptions.DEFAULTS);
+        var budget = new MemoryBudget(1_000);
+        store.packed().chargeTo(budget);
+        PackedWriter writer = store.packed().writer(COMPACTED, 8);
+
+        batches(30_000, 8)
+                .subList(0, 8)
+                .forEach(one -> writer.add(one.offset(), one.timestampMillis(), one.payload()));
+        assertThat(budget.usedBytes()).isGreaterThan(8 * 30_000);
+
+        if (aborts) {
+            writer.abort();
+        } else {
+            writer.writeBlock();
+        }
+        assertThat(budget.usedBytes()).isZero();
     }
 
     /** Returns the number of blocks. */
