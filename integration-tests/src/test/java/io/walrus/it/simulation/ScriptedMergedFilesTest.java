@@ -23,6 +23,7 @@ import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.Backend;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -73,6 +74,26 @@ final class ScriptedMergedFilesTest {
                     assertThat(storedBytes(script)).isLessThan(allowedBytes);
                     assertThat(script.read(script.cluster.machine(1)).equals(written)).isTrue();
                 });
+    }
+
+    /** The backup has one compressed batch, in a topic whose compression was then turned off. */
+    @Test
+    void goldenBackupStaysCompressedAndIsMarkedAgain(@TempDir Path golden, @TempDir Path next)
+            throws IOException {
+        Backups.copyGolden("compressed-backup", golden);
+        run(
+                1,
+                script -> {
+                    script.deleteAndRestore(golden);
+
+                    assertThat(script.read(script.cluster.machine(1)))
+                            .isEqualTo(Collections.nCopies(3, noise(0, 8_000)));
+                    assertThat(storedBytes(script)).isLessThan(8_000);
+                    script.backUp(next);
+                });
+        assertThat(next.resolve("snapshots/00000001.jsonl"))
+                .content(UTF_8)
+                .contains("\"compressed\":true");
     }
 
     @Test
