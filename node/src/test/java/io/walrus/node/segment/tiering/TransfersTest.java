@@ -203,7 +203,7 @@ final class TransfersTest {
     }
 
     @Test
-    void offloadingTakesOneRequest() {
+    void offloadingReadsTheWholeObjectAgain() {
         nodes.seal(TOPIC, noise(17, 1 << 20), 17);
         nodes.runFor(120_000);
         assertThat(nodes.requests).containsExactly("commit", "read", "read");
@@ -213,7 +213,7 @@ final class TransfersTest {
         nodes.runFor(5_000);
 
         assertThat(nodes.row(1).isOffloaded()).isTrue();
-        assertThat(nodes.requests).containsExactly("read");
+        assertThat(nodes.requests).containsExactly("read", "read");
     }
 
     @ParameterizedTest
