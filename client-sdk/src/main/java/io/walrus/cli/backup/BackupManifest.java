@@ -237,6 +237,12 @@ record BackupManifest(
                     .toList();
         }
 
+        long trimmedOffsets(Segment segment) {
+            long start =
+                    snapshot.getJsonObject("trim", JsonObject.of()).getLong("topic_offset", 0L);
+            return Math.max(0, start - baseOffsetOf(segment));
+        }
+
         private long baseOffsetOf(Segment segment) {
             return baseOffset()
                     + segments().stream()
@@ -341,6 +347,11 @@ record BackupManifest(
 
         void markCompressed(boolean isCompressed) {
             json.put("compressed", isCompressed);
+        }
+
+        /** The segment must be merged or compacted. */
+        void setEntries(long entries) {
+            json.getJsonObject("compacted").put("records", entries);
         }
 
         /** The number of entries that a copy must have. */

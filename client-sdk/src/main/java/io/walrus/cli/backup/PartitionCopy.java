@@ -153,12 +153,23 @@ final class PartitionCopy {
     /** Entries that a replica lacks would otherwise pass for holes. */
     private void checkEntries(Segment segment) {
         long copied = BackupBlock.entriesIn(part.blocksOf(segment));
+        if (!segment.isLost() && lacksOnlyTrimmed(segment, segment.entries() - copied)) {
+            segment.setEntries(copied);
+        }
         if (!segment.isLost() && copied != segment.entries()) {
             throw new CliFailure(
                     ExitCode.REFUSED,
                     "expected %d entries in %s, but the nodes sent %d, so no snapshot was made; check 'walrus cluster health'"
                             .formatted(segment.entries(), part.describe(segment), copied));
         }
+    }
+
+    /** The nodes send holes for a damaged block of a merged object, once it was trimmed. */
+    private boolean lacksOnlyTrimmed(Segment segment, long lacking) {
+        return lacking > 0
+                && segment.isCompacted()
+                && segment.remoteBytes() > 0
+                && lacking <= part.trimmedOffsets(segment);
     }
 
     /** Returns whether the last blocks prove that the cluster has all of the earlier segment. */

@@ -101,7 +101,13 @@ final class Transfers {
         var slice = new TimeSlice(node.scheduler());
         return node.readOr(
                 ObjectSalvage.UNREADABLE,
-                objects -> new ObjectSalvage(objects, object, count, slice).damagedEnd());
+                objects ->
+                        new ObjectSalvage(
+                                        (at, length) -> objects.read(object.key(), at, length),
+                                        object,
+                                        count,
+                                        slice)
+                                .damagedEnd());
     }
 
     void stop() {

@@ -37,9 +37,7 @@ public final class ObjectLayout {
         this.index = PackedIndex.decode(storedIndex);
     }
 
-    /**
-     * @param end the last bytes of the object, which include its tail
-     */
+    /** Reads the last bytes of an object, which include its tail. */
     public static ObjectLayout of(Bytes end, long objectBytes, int tailBytes, long count) {
         int tailAt = end.length() - tailBytes;
         PackedFooter footer = PackedFooter.endOf(end.copy(tailAt, end.length()));

@@ -1,6 +1,5 @@
 package io.walrus.node.storage.packed;
 
-import io.walrus.internal.store.ObjectStore;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
@@ -44,11 +43,7 @@ public final class ObjectSalvage {
     /**
      * @param count the segment's range of offsets
      */
-    public ObjectSalvage(ObjectStore store, RemoteCopy copy, long count, TimeSlice slice) {
-        this((position, length) -> store.read(copy.key(), position, length), copy, count, slice);
-    }
-
-    ObjectSalvage(ObjectTail.Source source, RemoteCopy copy, long count, TimeSlice slice) {
+    public ObjectSalvage(ObjectTail.Source source, RemoteCopy copy, long count, TimeSlice slice) {
         this.source = source;
         this.copy = copy;
         this.count = count;

@@ -76,7 +76,11 @@ final class RemoteObject implements DescriptionCache.Item {
                             layout.split(bytes, 0, 0, isWhole ? layout.blockCount() : 0, slice));
                 },
                 (bytes, store, slice) ->
-                        new ObjectSalvage(store, copy, piece.size().entries(), slice)
+                        new ObjectSalvage(
+                                        (at, wanted) -> store.read(copy.key(), at, wanted),
+                                        copy,
+                                        piece.size().entries(),
+                                        slice)
                                 .layout()
                                 .flatMap(layout -> salvaged(layout, bytes, 0)));
     }
