@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.internal.CommittedOffset;
 import io.walrus.internal.KafkaGroupFormat;
 import io.walrus.internal.KafkaGroupRecord;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GiveUpSegment;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.MetadataCommand;
@@ -21,6 +22,7 @@ import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -86,6 +88,31 @@ final class CommittedOffsetsTest {
 
         assertThat(Usages.of(node.runtime::measure).ratioOf(Limit.KAFKA_GROUP_CONFIGS))
                 .isEqualTo(1.0 / KafkaGroupSettings.GROUPS_MAX);
+    }
+
+    @Test
+    void userLeavesATenthOfTheGroupsWithConfigs() {
+        node.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.OWNERSHIP));
+        for (int i = 0; i < KafkaGroupSettings.GROUPS_MAX * 9 / 10; i++) {
+            assertThat(configure("stats", "g" + i, "1")).isCompleted();
+            if (i % 50 == 49) {
+                node.roll(0, 1);
+            }
+        }
+
+        assertThat(configure("stats", "further", "1"))
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withMessageContaining("its share");
+        assertThat(log().state().creatorOf("further")).isEmpty();
+        assertThat(configure("stats", "g0", "2")).isCompleted();
+        assertThat(configure("shop", "further", "1")).isCompleted();
+    }
+
+    private CompletionStage<KafkaGroupSettings> configure(String user, String group, String value) {
+        var config = new KafkaGroupRecord.Config(group, "name", value);
+        var change = KafkaGroupSettings.Change.of(group, List.of(config), user);
+        return KafkaGroupSettings.apply(change, log(), node.offsets.reports(), node.metadata);
     }
 
     @Test

@@ -1,9 +1,5 @@
 package io.walrus.node.operation.transaction;
 
-import java.nio.charset.StandardCharsets;
-import java.util.concurrent.TimeUnit;
-import io.walrus.node.operation.transaction.participant.TransactionJson;
-import io.walrus.node.task.Shares;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,17 +9,21 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.operation.transaction.CoordinatorRequest.End;
 import io.walrus.node.operation.transaction.CoordinatorRequest.Init;
 import io.walrus.node.operation.transaction.CoordinatorRequest.Join;
+import io.walrus.node.operation.transaction.participant.TransactionJson;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionalProducer;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -248,6 +248,25 @@ class TransactionRulesTest {
         assertRefused(ErrorCode.AT_LIMIT, () -> join(further));
         join(initAs("shop", "shop"));
         IntStream.range(0, 99).forEach(i -> join(init("admin-" + i)));
+    }
+
+    @Test
+    void userLeavesATenthOfTheParticipants() {
+        List<Participant> many =
+                IntStream.range(0, TransactionRules.PARTICIPANTS_MAX)
+                        .mapToObj(i -> Participant.of(new StoredTopic("t" + i, 10L + i)))
+                        .toList();
+        for (int i = 0; i < 7; i++) {
+            rules.join(new Join(initAs("stats", "id-" + i), many, true));
+        }
+        TransactionalProducer last = initAs("stats", "last");
+        int rest = TransactionRules.ALL_PARTICIPANTS_MAX * 9 / 10 - 7 * many.size();
+        rules.join(new Join(last, many.subList(0, rest), true));
+
+        assertRefused(
+                ErrorCode.AT_LIMIT,
+                () -> rules.join(new Join(last, many.subList(0, rest + 2), true)));
+        rules.join(new Join(initAs("shop", "shop"), many.subList(0, 2_000), true));
     }
 
     @Test
