@@ -1,21 +1,25 @@
 package io.walrus.node.adapter.tcp;
 
-import java.util.Optional;
-import java.util.function.Consumer;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
-import io.walrus.protocol.CommandRefused;
-import io.walrus.protocol.Verb;
-import io.walrus.protocol.Refusal;
 import io.vertx.core.Context;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.WebTokens;
 import io.walrus.node.security.access.Login;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandParser;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Refusal;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Request;
+import io.walrus.protocol.Verb;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Answers the AUTH requests of a client's connection, and reports when its login has expired.
@@ -29,6 +33,12 @@ final class AuthRequests {
 
     /** A withdrawn key or a change of the clock ends a login before its time. */
     private static final long CHECK_MILLIS_MAX = 5_000;
+
+    /** Any text can be a token, so these are the parser's only refusals of an AUTH. */
+    private static final List<Request> WITHOUT_TOKEN =
+            Stream.of("AUTH", "AUTH ")
+                    .map(text -> new CommandParser().parse(Buffer.buffer(text), 0, text.length()))
+                    .toList();
 
     private record Renewal(String token, CompletionStage<Login.Outcome> outcome) {}
 
@@ -79,10 +89,9 @@ final class AuthRequests {
         }
     }
 
-    /** Records an AUTH that could not be parsed, but not the message, which may quote a secret. */
+    /** Records an AUTH that could not be parsed. */
     void onMalformed(Refusal refusal) {
-        if (refusal instanceof CommandRefused refused
-                && refused.message().contains(Verb.AUTH.usage())) {
+        if (WITHOUT_TOKEN.contains(refusal)) {
             login.refuseMalformed("expected " + Verb.AUTH.usage());
         }
     }
