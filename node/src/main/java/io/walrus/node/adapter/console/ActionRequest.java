@@ -14,10 +14,12 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.Failures;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.PreviewCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.report.Consequences.Counts;
@@ -26,6 +28,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 
 /**
  * Previews or performs one action, with the same client calls as the command line.
@@ -230,13 +233,52 @@ final class ActionRequest {
     private Future<String> move() {
         List<ActionBody> steps = body.objects("steps");
         List<PinnedCommand> moves = steps.stream().map(this::moveCommand).toList();
-        return Future.fromCompletionStage(
-                        new ConcurrencyLimit(1)
-                                .each(moves, one -> send(one, moves).toCompletionStage()))
+        return each(moves, PREVIEWS_IN_FLIGHT_MAX, this::check)
+                .compose(checked -> each(moves, 1, one -> send(one, moves)))
                 .map(
                         "Moved group %s in %s."
                                 .formatted(
                                         group(), scope(steps.size(), partitionIn(steps.get(0)))));
+    }
+
+    private static <T> Future<List<T>> each(
+            List<PinnedCommand> moves, int inFlightMax, Function<PinnedCommand, Future<T>> step) {
+        return Future.fromCompletionStage(
+                new ConcurrencyLimit(inFlightMax)
+                        .each(moves, one -> step.apply(one).toCompletionStage()));
+    }
+
+    /** GROUP checks the group's id, and PREVIEW checks the rights and any sealed place. */
+    private Future<Place> check(PinnedCommand move) {
+        var state = new GroupCommand.State(move.topic(), group());
+        return ask(new PinnedCommand(move.topicId(), move.groupId(), state))
+                .compose(same -> ask(new PreviewCommand(move.topic(), List.of(move.request()))))
+                .compose(allowed -> client.end(move.topic()))
+                .map(end -> requireWithin((GroupCommand.Move) move.request(), end));
+    }
+
+    private static Place requireWithin(GroupCommand.Move move, Place end) {
+        if (move.segment() == end.segment() && move.offset() > end.offset()) {
+            throw new RequestRefused(
+                    400,
+                    "nothing was moved, because %s ends at %s, got offset %d; preview the move again"
+                            .formatted(move.topic(), end, move.offset()));
+        }
+        return end;
+    }
+
+    private Future<Reply> ask(Command.OnTopic question) {
+        return client.send(question)
+                .map(
+                        reply -> {
+                            if (reply instanceof Reply.Err err) {
+                                throw refusal(
+                                        err.code(),
+                                        "nothing was moved, because of %s: %s"
+                                                .formatted(question.topic(), err.message()));
+                            }
+                            return reply;
+                        });
     }
 
     private Future<Reply> send(PinnedCommand move, List<PinnedCommand> all) {

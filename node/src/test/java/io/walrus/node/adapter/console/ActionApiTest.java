@@ -122,11 +122,21 @@ final class ActionApiTest {
         node.create("again");
         JsonObject preview = preview("move", "{'topic':'again','group':'g','to':'end'}");
         node.run("GROUPDEL again@1 g", "GROUPSET again@1 g 1 0 1 dead");
-        expect(confirm("move", preview), 404, "stopped at again@1, after 1 of 2 partitions");
-        assertThat(node.count("again", "waiting")).isEqualTo(1);
+        expect(confirm("move", preview), 404, "nothing was moved, because of again@1");
+        assertThat(node.count("again", "waiting")).isEqualTo(3);
 
         node.run("DELETE again", "PARTS again 2");
         expect(confirm("move", preview), 409, "created again");
+    }
+
+    @Test
+    void moveBeyondTheEndOfOnePartitionMovesNone() {
+        node.create("beyond");
+        JsonObject preview = preview("move", "{'topic':'beyond','group':'g','to':'end'}");
+        preview.getJsonObject("request").getJsonArray("steps").getJsonObject(1).put("offset", 99);
+
+        expect(confirm("move", preview), 400, "nothing was moved");
+        assertThat(node.count("beyond", "waiting")).isEqualTo(3);
     }
 
     @Test
