@@ -3,6 +3,7 @@ package io.walrus.cli.backup;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.backup.BackupManifest.Part;
+import io.walrus.internal.RenamedGroup;
 import io.walrus.protocol.EntriesDigest;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Retention;
@@ -70,6 +71,14 @@ record RestoredTopics(SortedMap<String, String> names, boolean keepsAll) {
     List<Part> renamed(List<Part> selected, long firstId) {
         var ids = new HashMap<Long, Long>();
         selected.forEach(part -> ids.put(part.id(), firstId + ids.size()));
+        Set<Long> withNewName =
+                selected.stream()
+                        .filter(
+                                part ->
+                                        !part.isInternal()
+                                                && !part.topic().equals(names.get(part.topic())))
+                        .map(Part::id)
+                        .collect(Collectors.toSet());
         var renamed = new ArrayList<Part>();
         for (Part part : selected) {
             String name =
@@ -82,8 +91,14 @@ record RestoredTopics(SortedMap<String, String> names, boolean keepsAll) {
                             .orElseGet(() -> newName(part));
             JsonObject snapshot =
                     part.snapshot().copy().put("name", name).put("id", ids.get(part.id()));
-            if (!part.isInternal() && !part.topic().equals(names.get(part.topic()))) {
+            if (withNewName.contains(part.id())) {
                 snapshot.put("renamed", true);
+            } else if (part.group()
+                    .filter(it -> withNewName.contains(it.partitionId()))
+                    .isPresent()) {
+                snapshot.getJsonObject("settings")
+                        .getJsonObject("configs")
+                        .put(RenamedGroup.LAST_SEGMENT, Integer.toString(lastWritten(part)));
             }
             if (keepsAll && !part.isInternal()) {
                 snapshot.getJsonObject("settings").put("retention", Retention.EVERYTHING.word());
@@ -91,6 +106,14 @@ record RestoredTopics(SortedMap<String, String> names, boolean keepsAll) {
             renamed.add(new Part(snapshot, part.blocks()));
         }
         return renamed;
+    }
+
+    private static int lastWritten(Part part) {
+        return part.segments().stream()
+                .filter(segment -> segment.count() > 0)
+                .mapToInt(BackupManifest.Segment::number)
+                .max()
+                .orElse(0);
     }
 
     private String newName(Part part) {

@@ -50,7 +50,7 @@ final class ModuleMap {
             protocol                :
             report                  : protocol
             client                  : internal protocol report text
-            client.bus              : client protocol report
+            client.bus              : client internal protocol report
             client.micrometer       : client protocol report
             cli                     :
             cli.load                : client protocol report
@@ -64,7 +64,7 @@ final class ModuleMap {
             cli.group               : cli.command cli.connection cli.input cli.output client internal protocol report
             cli.transaction         : cli cli.command cli.connection cli.output protocol report text
             cli.retention           : cli cli.command cli.connection cli.input cli.output client protocol report text
-            cli.bench               : cli cli.command cli.connection cli.input cli.load cli.output client protocol report
+            cli.bench               : cli cli.command cli.connection cli.input cli.load cli.output client internal protocol report
             cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report text
             cli.entry               : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report
             cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client internal.store protocol report text
@@ -110,7 +110,7 @@ final class ModuleMap {
             node.operation.backup   : metadata metadata.lease node.operation.append node.operation.cursor node.operation.read node.operation.upgrade node.routing.peer node.segment node.segment.replica node.storage.* node.task protocol report
             node.operation.coordinator : metadata metadata.lease node.operation.append node.operation.read node.operation.topic node.segment node.storage.* node.task protocol report
             node.operation.kafkagroup : internal metadata node.operation.coordinator node.operation.transaction.participant node.operation.upgrade node.segment node.storage.* node.task protocol report
-            node.operation.group    : client metadata node.operation.append node.operation.coordinator node.operation.read node.operation.topic node.operation.transaction.participant node.segment node.storage.* node.task protocol report
+            node.operation.group    : client internal metadata node.operation.append node.operation.coordinator node.operation.read node.operation.topic node.operation.transaction.participant node.segment node.storage.* node.task protocol report
             node.plane              : client internal metadata node.operation.append node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.segment node.storage.* node.task protocol report
             node.routing            : client internal metadata metadata.lease node.operation.append node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.operation.wait node.plane node.routing.peer node.segment node.storage.* node.task protocol report
             node.operation.transaction : client metadata node.operation.coordinator node.operation.topic node.operation.transaction.participant node.plane node.routing node.segment node.storage.* node.task protocol report

@@ -1,5 +1,6 @@
 package io.walrus.node.operation.group;
 
+import io.walrus.internal.RenamedGroup;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.GroupTopic;
@@ -8,6 +9,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.operation.coordinator.CoordinatorNode;
 import io.walrus.node.operation.coordinator.CoordinatorRuntime;
@@ -42,6 +44,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -447,6 +450,11 @@ public final class Groups {
         public CompletionStage<GroupCoordinator> start(Loaded<GroupState> loaded, StateLog log) {
             if (loaded.state().isPresent()) {
                 GroupState state = loaded.state().get();
+                if (loaded.source()
+                        <= TopicSettings.number(
+                                loaded.topic().settings(), RenamedGroup.LAST_SEGMENT, 0)) {
+                    state.set(afterRenaming(state.settings()));
+                }
                 return timeOf(state, loaded.topic(), loaded.source())
                         .thenApply(
                                 time -> {
@@ -460,6 +468,18 @@ public final class Groups {
                     ? GroupRestart.stateOf(metadata.view(), group, node)
                             .thenApply(fresh -> start(fresh, log, clock))
                     : CompletableFuture.completedStage(start(null, log, clock));
+        }
+
+        /** Only topics from before the restore count as taken, so that all partitions agree. */
+        private GroupSettings afterRenaming(GroupSettings old) {
+            ClusterMetadata view = metadata.view();
+            TopicMetadata partition = group.topicIn(view);
+            Predicate<String> isTaken =
+                    name -> view.topic(name).filter(it -> it.id() <= partition.id()).isPresent();
+            return new GroupSettings(
+                    old.maxDeliveries(),
+                    RenamedGroup.deadLetters(
+                            old.deadLetters(), partition.topicName(), group.name(), isTaken));
         }
 
         private GroupCoordinator start(@Nullable GroupState state, StateLog log, GroupClock clock) {
