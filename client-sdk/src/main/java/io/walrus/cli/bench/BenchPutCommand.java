@@ -1,6 +1,8 @@
 package io.walrus.cli.bench;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.command.ServerCommand;
+import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
@@ -8,9 +10,12 @@ import io.walrus.cli.input.Limits;
 import io.walrus.cli.load.LoadOptions;
 import io.walrus.cli.load.ReadBack;
 import io.walrus.client.Place;
+import io.walrus.internal.RightsProbe;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.Reply;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -60,7 +65,7 @@ final class BenchPutCommand extends ServerCommand implements Callable<Integer> {
                 FrameParser.FRAME_BYTES_MAX);
         LoadOptions load = bench.load(command, topic, size, 1, isVerified);
         ServerConnection connection = connect();
-        connection.call(new Command.Register(Partition.of(load.topic()).topic()));
+        create(connection, Partition.of(load.topic()));
         Map<String, Place> starts = new LinkedHashMap<>();
         if (isVerified) {
             TopicStates.pipelined(
@@ -87,6 +92,35 @@ final class BenchPutCommand extends ServerCommand implements Callable<Integer> {
             }
             root().writeLine(report.text(bench.format(), root().streams().outShowsBlocks()));
             return report.exitCode(root());
+        }
+    }
+
+    /** Creates the topic only if the benchmark can then use it. */
+    private void create(ServerConnection connection, Partition target) {
+        String name = target.topic();
+        if (connection.ask(new Command.State(name)) instanceof Reply.Err missing) {
+            if (target.index() > 0) {
+                throw ServerConnection.refused(missing);
+            }
+            requireRight(connection, RightsProbe.toWrite(name), "write to " + name);
+            if (isVerified) {
+                requireRight(connection, RightsProbe.toRead(name), "read " + name);
+            }
+            int frameBytesMax =
+                    Math.min(
+                            FrameParser.FRAME_BYTES_MAX,
+                            FrameLimit.of(connection.ask(new Command.Hello())).bytesMax());
+            long headerBytes = CommandWriter.bodyBytesMax(new Command.Put(name, Buffer.buffer()));
+            Limits.check(commandLine(), "--size", size, 0, frameBytesMax - headerBytes);
+        }
+        connection.call(new Command.Register(name));
+    }
+
+    private static void requireRight(ServerConnection connection, Command probe, String action) {
+        if (connection.ask(probe) instanceof Reply.Err err && RightsProbe.isForbidden(err)) {
+            throw ServerConnection.refused(
+                    new Reply.Err(
+                            err.code(), "the benchmark cannot " + action + ": " + err.message()));
         }
     }
 }

@@ -1,7 +1,5 @@
 package io.walrus.cli.topic;
 
-import io.walrus.protocol.Reply;
-import io.walrus.internal.CreateReply;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.ServerCommand;
@@ -15,10 +13,12 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.retention.KeepOptions;
 import io.walrus.cli.retention.RetentionText;
+import io.walrus.internal.CreateReply;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import io.walrus.report.TopicState;
 import java.util.ArrayList;
@@ -115,7 +115,7 @@ final class TopicCreateCommand extends ServerCommand implements Runnable {
                                         one.topic()
                                                 + " already exists, so these options change its settings"));
         if (review.allows(root(), previews)) {
-            plans.forEach(plan -> apply(connection, plan, existing.get(plan.topic())));
+            applyAll(connection, plans, existing);
             root().note("OK");
         }
     }
@@ -187,6 +187,28 @@ final class TopicCreateCommand extends ServerCommand implements Runnable {
         } else {
             boolean isNew = plan.preview().isEmpty() && !plan.requests().isEmpty();
             root().writeLine((isNew ? "would create " : "would not change ") + plan.topic());
+        }
+    }
+
+    private void applyAll(
+            ServerConnection connection, List<Plan> plans, Map<String, TopicState> existing) {
+        var done = new ArrayList<String>();
+        for (Plan plan : plans) {
+            try {
+                apply(connection, plan, existing.get(plan.topic()));
+            } catch (CliFailure failure) {
+                if (done.isEmpty()) {
+                    throw failure;
+                }
+                throw new CliFailure(
+                        failure.exitCode(),
+                        "%s; stopped at %s, and already done: %s"
+                                .formatted(
+                                        failure.getMessage(),
+                                        plan.topic(),
+                                        String.join(", ", done)));
+            }
+            done.add(plan.topic());
         }
     }
 

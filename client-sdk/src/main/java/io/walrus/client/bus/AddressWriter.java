@@ -7,6 +7,7 @@ import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.internal.RightsProbe;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TopicRecord;
 import java.util.Map;
@@ -86,7 +87,7 @@ final class AddressWriter {
 
         OpenTopic(String name) {
             this.name = name;
-            TopicCreation.topic(client, name, partitions)
+            TopicCreation.topic(client, name, partitions, RightsProbe.toWrite(name))
                     .compose(done -> keys.check())
                     .onComplete(done -> created(), exists::fail);
         }

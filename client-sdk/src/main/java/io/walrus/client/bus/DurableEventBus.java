@@ -12,6 +12,7 @@ import io.walrus.client.TakenEntry;
 import io.walrus.client.TopicGroup;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.bus.BusEntry.Target;
+import io.walrus.internal.RightsProbe;
 import io.walrus.protocol.GroupCommand;
 import java.util.Objects;
 import java.util.function.Function;
@@ -240,7 +241,11 @@ public final class DurableEventBus {
                                 options.getWorker(),
                                 taken -> handle(address, target, taken, handler));
         Promise<GroupWorker> started = Promise.promise();
-        TopicCreation.topic(client, topic, options.getPartitions())
+        // An invalid dead-letter topic fails the future, before anything is created.
+        Future.succeededFuture(options.getGroup())
+                .map(asked -> RightsProbe.toConsume(topic, name, asked.getDeadLetters()))
+                .compose(
+                        probe -> TopicCreation.topic(client, topic, options.getPartitions(), probe))
                 .compose(exists -> TopicCreation.group(group, options.getGroup()))
                 .onFailure(started::fail)
                 .onSuccess(created -> context.runOnContext(turn -> started.complete(work.get())));

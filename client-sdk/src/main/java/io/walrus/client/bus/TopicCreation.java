@@ -5,6 +5,8 @@ import io.walrus.client.TopicGroup;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
+import io.walrus.internal.RightsProbe;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 
 /**
@@ -18,8 +20,19 @@ final class TopicCreation {
     /**
      * An existing topic keeps its partitions. Also succeeds if the client may not create topics,
      * whether or not the topic exists.
+     *
+     * @param probe a {@link RightsProbe} for the next request, whose refusal must leave no topic
      */
-    static Future<Void> topic(WalrusClient client, String topic, int partitions) {
+    static Future<Void> topic(WalrusClient client, String topic, int partitions, Command probe) {
+        return client.send(probe)
+                .compose(
+                        reply ->
+                                RightsProbe.isForbidden(reply)
+                                        ? Future.succeededFuture()
+                                        : register(client, topic, partitions));
+    }
+
+    private static Future<Void> register(WalrusClient client, String topic, int partitions) {
         return (partitions == 1 ? client.register(topic) : partitioned(client, topic, partitions))
                 .recover(
                         failure ->

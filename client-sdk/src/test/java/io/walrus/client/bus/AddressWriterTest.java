@@ -83,10 +83,9 @@ class AddressWriterTest {
     @Test
     void topicThatCouldNotBeCreatedIsTriedAgain() {
         Future<Void> first = writer.write("orders", TopicRecord.of(null, "first"));
-        Promise<Reply> refused = log.registered;
-        log.registered = Promise.promise();
-        refused.complete(new Reply.Err(ErrorCode.BUSY, "later"));
+        log.registered.complete(new Reply.Err(ErrorCode.BUSY, "later"));
         assertThatThrownBy(() -> await(first)).hasMessageContaining("BUSY");
+        log.registered = Promise.promise();
 
         log.registered.complete(Reply.ok());
         await(writer.write("orders", TopicRecord.of(null, "second")));

@@ -1,30 +1,37 @@
 package io.walrus.node.security;
 
-import java.nio.file.Files;
-import io.walrus.node.adapter.kafka.RawKafkaClient;
-import org.junit.jupiter.api.io.TempDir;
-import io.walrus.node.RawClient;
-import org.junit.jupiter.api.Test;
-import io.walrus.metadata.Acl;
-import io.walrus.protocol.TransactionalProducer;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.BeforeEach;
-import io.walrus.client.TopicOptions;
-import io.walrus.metadata.ClusterMetadata;
-import io.walrus.node.CliResult;
-import java.nio.file.Path;
-import java.util.List;
-import java.io.IOException;
-import io.walrus.internal.PasswordToken;
-import io.walrus.node.Policies;
-import org.junit.jupiter.api.AfterEach;
-import java.util.ArrayList;
-import io.walrus.node.NodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.walrus.client.TopicOptions;
+import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientOptions;
+import io.walrus.client.bus.DurableEventBus;
+import io.walrus.client.bus.DurableEventBusOptions;
+import io.walrus.internal.PasswordToken;
+import io.walrus.metadata.Acl;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.Acl.Resource;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.node.CliResult;
+import io.walrus.node.NodeFixture;
+import io.walrus.node.Policies;
+import io.walrus.node.RawClient;
+import io.walrus.node.adapter.kafka.RawKafkaClient;
+import io.walrus.protocol.TransactionalProducer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What one team can do to a node that it shares with another. Team stats may only read. */
 @Tag("slow")
@@ -188,18 +195,91 @@ final class SharedClusterTest {
         assertThat(List.of("shop", "us.mail", "links")).map(this::group).containsOnly("OK");
     }
 
+    @Test
+    void renamedCopyWritesItsOwnDeadLetters() throws IOException {
+        Policies.add(
+                node.node(), Acl.allow("admin", Operation.ALL, Resource.TRANSACTIONAL_ID, "*"));
+        group("g");
+        group("h");
+        admin.ask("GROUPSET web chosen 1 0 1 failures");
+        admin.ask("PUT web@1 poison");
+        admin.ask("REGISTER copy.h.dead");
+        onBackup("backup");
+        onBackup("restore --topic web --as copy");
+
+        assertThat(admin.ask("GROUP copy@0 g")).contains("copy.g.dead");
+        assertThat(admin.ask("GROUP copy@1 h")).contains("copy.2.h.dead");
+        assertThat(admin.ask("GROUP copy@1 chosen")).contains("failures");
+        await().until(
+                        () -> {
+                            admin.ask("TAKE copy@1 g 1 999 100 0");
+                            return admin.ask("PEEK copy.g.dead").contains("poison");
+                        });
+        assertThat(view().topic("web.g.dead")).isEmpty();
+
+        // A later choice survives the next load, which a restore under the same name forces.
+        admin.ask("GROUPSET copy g 1 0 1 web.g.dead");
+        onBackup("backup");
+        admin.ask("DELETE web");
+        admin.ask("DELETE copy");
+        await().until(() -> view().topics().size() == 2);
+        onBackup("restore --topic copy");
+        assertThat(admin.ask("GROUP copy@0 g")).contains("web.g.dead");
+        assertThat(admin.ask("GROUP copy@1 h")).contains("copy.2.h.dead");
+    }
+
+    @Test
+    void topicIsNotCreatedForARefusedUse() throws IOException {
+        Policies.add(node.node(), Acl.allow("shop", Operation.CREATE, Resource.TOPIC, "bare"));
+        assertThat(run("shop", "bench put bare --count 1")).contains("FORBIDDEN");
+        assertThat(run("shop", "bench put web.shop --count 1 --verify")).contains("cannot read");
+        assertThat(run("shop", "bench put web.shop@1 --count 1")).contains("NO_TOPIC");
+        assertThat(run("shop", "bench put web.shop --count 1 --size 1048576")).contains("--size");
+        assertThat(run("shop", "put web.shop a")).contains("NO_TOPIC");
+        Vertx vertx = Vertx.vertx();
+        try {
+            var login =
+                    new WalrusClientOptions()
+                            .setAddresses("127.0.0.1:" + node.node().clientPort())
+                            .setLogin("shop", "pencil");
+            var bus =
+                    DurableEventBus.create(
+                            vertx, WalrusClient.create(vertx, login), new DurableEventBusOptions());
+            assertThatThrownBy(() -> bus.send("bare", "a").await())
+                    .hasMessageContaining("FORBIDDEN");
+            assertThatThrownBy(
+                            () -> bus.consumer("web.shop", any -> Future.succeededFuture()).await())
+                    .hasMessageContaining("NO_TOPIC");
+            assertThat(view().topics()).hasSize(2);
+            bus.send("web.shop", "a").await();
+        } finally {
+            vertx.close().await();
+        }
+    }
+
+    @Test
+    void refusedCreationNamesTheTopicsBeforeIt() throws IOException {
+        assertThat(run("shop", "topic create web.shop other web.shop2"))
+                .contains("FORBIDDEN", "stopped at other, and already done: web.shop");
+    }
+
     private String group(String name) {
         return stats.ask("GROUPSET web %s 1 0 1 web.%s.dead".formatted(name, name));
     }
 
+    private void onBackup(String command) throws IOException {
+        cli("admin", command + " " + dir.resolve("backup")).succeeded();
+    }
+
     private String run(String user, String command) throws IOException {
+        return cli(user, command).err();
+    }
+
+    private CliResult cli(String user, String command) throws IOException {
         Path token =
                 Files.writeString(dir.resolve("token"), new PasswordToken(user, "pencil").text());
         return CliResult.of(
-                        "127.0.0.1:" + node.node().clientPort(),
-                        command + " --token-file " + token,
-                        "")
-                .err();
+                "127.0.0.1:" + node.node().clientPort(), command + " --token-file " + token, "");
     }
 
     private ClusterMetadata view() {
