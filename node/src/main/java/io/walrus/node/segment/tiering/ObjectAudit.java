@@ -54,9 +54,7 @@ final class ObjectAudit {
         if (!copy.isManifest()) {
             SegmentMetadata row = target.row();
             return check(
-                    pass,
-                    target,
-                    new Manifest.Piece(row.number(), 0, row.size().orElseThrow(), copy));
+                    pass, target, new Manifest.Piece(row.number(), 0, Manifest.sizeOf(row), copy));
         }
         if (!copy.key().equals(manifestKey)) {
             return paced(copy.tailBytes(), node.manifestOf(target.row()))

@@ -72,7 +72,7 @@ public record Manifest(List<Piece> pieces) {
     }
 
     /** Returns the size of a sealed segment, with its number of offsets as the entries. */
-    static SegmentSize sizeOf(SegmentMetadata segment) {
+    public static SegmentSize sizeOf(SegmentMetadata segment) {
         SegmentSize size = segment.size().orElse(SegmentSize.EMPTY);
         return new SegmentSize(
                 segment.count().orElseThrow(),
