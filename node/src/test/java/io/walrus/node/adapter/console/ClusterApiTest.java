@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.NodeFixture;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
@@ -101,8 +102,10 @@ final class ClusterApiTest {
                             assertThat(cluster.get("/metrics").body())
                                     .contains(
                                             "walrus_health{node=\"1\"} 1.0",
-                                            "walrus_feature_level{node=\"1\"} 10.0",
-                                            "walrus_feature_level_possible{node=\"1\"} 10.0");
+                                            "walrus_feature_level{node=\"1\"} "
+                                                    + FeatureLevel.NEWEST,
+                                            "walrus_feature_level_possible{node=\"1\"} "
+                                                    + FeatureLevel.NEWEST);
                         });
     }
 
