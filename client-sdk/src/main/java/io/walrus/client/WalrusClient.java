@@ -1,10 +1,10 @@
 package io.walrus.client;
 
-import io.walrus.internal.CreateReply;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
+import io.walrus.internal.CreateReply;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;

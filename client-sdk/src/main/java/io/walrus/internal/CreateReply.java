@@ -1,8 +1,8 @@
 package io.walrus.internal;
 
-import io.walrus.protocol.Reply;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
 
 /** Interprets the reply to CREATE for the Java client and the command line. */
 public final class CreateReply {

@@ -1,9 +1,9 @@
 package io.walrus.protocol;
 
-import java.util.Optional;
-import java.util.Map;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,11 +1,11 @@
 package io.walrus.cli;
 
-import io.walrus.protocol.RecordCommand;
 import io.vertx.core.Vertx;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PreviewCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;

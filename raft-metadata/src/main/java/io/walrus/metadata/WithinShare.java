@@ -1,11 +1,11 @@
 package io.walrus.metadata;
 
-import io.walrus.metadata.MetadataCommand.MoveCursor;
+import io.walrus.metadata.ClusterMetadata.Transition;
+import io.walrus.metadata.MetadataCommand.CommitCursor;
 import io.walrus.metadata.MetadataCommand.CreateTopic;
+import io.walrus.metadata.MetadataCommand.MoveCursor;
 import java.util.Optional;
 import java.util.stream.Stream;
-import io.walrus.metadata.MetadataCommand.CommitCursor;
-import io.walrus.metadata.ClusterMetadata.Transition;
 
 /**
  * Creates partitions or a named cursor, and records a user as their {@linkplain

@@ -1,10 +1,11 @@
 package io.walrus.metadata;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
+import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
-import java.util.List;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** The rules for segments whose objects belong to another cluster. */
 final class AttachedCopiesTest {

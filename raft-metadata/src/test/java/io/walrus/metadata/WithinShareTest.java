@@ -1,13 +1,14 @@
 package io.walrus.metadata;
 
-import org.junit.jupiter.api.Test;
-import java.util.TreeMap;
+import static io.walrus.metadata.GoldenCommands.applied;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
-import java.io.IOException;
 import java.util.Optional;
-import static org.assertj.core.api.Assertions.assertThat;
-import static io.walrus.metadata.GoldenCommands.applied;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
 
 final class WithinShareTest {
 

@@ -1,9 +1,5 @@
 package io.walrus.cli.cursor;
 
-import org.jspecify.annotations.Nullable;
-import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
-import java.util.LinkedHashMap;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
@@ -12,8 +8,12 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

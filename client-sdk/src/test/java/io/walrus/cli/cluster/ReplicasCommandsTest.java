@@ -1,6 +1,5 @@
 package io.walrus.cli.cluster;
 
-import io.walrus.protocol.RecordCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.cli.CliAtServer;
@@ -9,6 +8,7 @@ import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PreviewCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import org.junit.jupiter.api.Test;

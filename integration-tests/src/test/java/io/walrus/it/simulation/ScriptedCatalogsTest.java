@@ -1,32 +1,33 @@
 package io.walrus.it.simulation;
 
-import io.walrus.node.storage.remote.RemoteStore;
-import io.walrus.node.storage.remote.CatalogKey;
-import io.walrus.metadata.RemoteCopy;
-import io.walrus.node.command.store.StoreContents;
-import io.walrus.node.storage.remote.PartitionCatalog;
-import java.util.ArrayList;
-import io.walrus.protocol.BackupCommand;
-import java.util.function.UnaryOperator;
-import io.walrus.protocol.Reply;
-import java.util.Map;
-import io.walrus.node.command.store.AttachPlan;
-import java.util.function.Consumer;
-import java.util.stream.IntStream;
-import java.util.concurrent.TimeUnit;
-import java.util.Set;
-import java.util.Optional;
-import java.util.TreeMap;
-import io.walrus.metadata.FeatureLevel;
-import org.junit.jupiter.api.Test;
-import io.walrus.node.command.store.AttachRun;
-import io.walrus.metadata.TieringCommand;
-import java.util.stream.Stream;
-import java.util.function.Function;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.TieringCommand;
+import io.walrus.node.command.store.AttachPlan;
+import io.walrus.node.command.store.AttachRun;
+import io.walrus.node.command.store.StoreContents;
+import io.walrus.node.storage.remote.CatalogKey;
+import io.walrus.node.storage.remote.PartitionCatalog;
+import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
 /** The object store describes its history, which other clusters and older copies can read. */
 final class ScriptedCatalogsTest {

@@ -1,23 +1,24 @@
 package io.walrus.it.simulation;
 
-import io.walrus.node.task.Requester;
-import io.walrus.protocol.Reply;
-import io.walrus.protocol.CommandParser;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
-import io.walrus.protocol.ErrorCode;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.provider.ValueSource;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
-import org.junit.jupiter.params.ParameterizedTest;
+import io.walrus.node.task.Requester;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandParser;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Optional;
-import io.vertx.core.buffer.Buffer;
-import io.walrus.metadata.FeatureLevel;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.walrus.protocol.Command;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A user's share of each limit is the same through every node, and after a power cut. */
 final class ScriptedSharesTest {

@@ -1,18 +1,18 @@
 package io.walrus.it.simulation;
 
-import java.util.Arrays;
+import io.walrus.cli.backup.BackupCommands;
+import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.StoreException;
 import io.walrus.node.command.store.StoreContents;
 import io.walrus.node.storage.remote.PartitionCatalog;
-import io.walrus.internal.store.ObjectStore;
-import java.io.UncheckedIOException;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.io.IOException;
-import java.util.Optional;
-import io.walrus.cli.backup.BackupCommands;
-import io.walrus.internal.store.StoreException;
-import java.util.function.Function;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
 import java.util.List;
-import io.walrus.protocol.Command;
+import java.util.Optional;
+import java.util.function.Function;
 
 /** Runs the classes behind {@code walrus store list} and {@code attach} on a simulated store. */
 final class StoredCatalogs implements ObjectStore {

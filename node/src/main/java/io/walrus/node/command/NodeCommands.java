@@ -1,9 +1,9 @@
 package io.walrus.node.command;
 
-import io.walrus.node.command.store.StoreCommand;
 import io.walrus.cli.CliStreams;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.command.demo.DemoCommand;
+import io.walrus.node.command.store.StoreCommand;
 import java.io.PrintStream;
 import java.util.Map;
 import java.util.function.BiFunction;

@@ -1,6 +1,5 @@
 package io.walrus.node.plane;
 
-import io.walrus.node.task.Shares;
 import io.walrus.client.OffsetRange;
 import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.metadata.CursorPosition;
@@ -13,6 +12,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.task.Requester;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.report.GroupReport;
 import io.walrus.report.Usage;

@@ -1,12 +1,10 @@
 package io.walrus.node.security;
 
-import io.walrus.node.task.EscapingLogger;
-import java.util.List;
-import java.util.Optional;
 import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.util.JSONObjectUtils;
 import io.walrus.node.assembly.options.OidcSettings;
+import io.walrus.node.task.EscapingLogger;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,7 +13,9 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.text.ParseException;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Downloads a provider's public keys, with the JVM's trust store and proxy settings. It blocks. */
 final class OidcEndpoint {

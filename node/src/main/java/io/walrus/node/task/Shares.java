@@ -1,9 +1,9 @@
 package io.walrus.node.task;
 
-import java.util.Optional;
+import io.walrus.metadata.WithinShare;
 import java.util.HashMap;
 import java.util.Map;
-import io.walrus.metadata.WithinShare;
+import java.util.Optional;
 
 /**
  * Keeps each user within {@linkplain WithinShare#allows its share} of a limit. An instance counts

@@ -1,26 +1,27 @@
 package io.walrus.node.security;
 
-import io.walrus.node.adapter.kafka.RawKafkaClient;
-import org.junit.jupiter.api.io.TempDir;
-import io.walrus.node.RawClient;
-import org.apache.kafka.common.message.SaslHandshakeRequestData;
-import org.junit.jupiter.api.Test;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.Tag;
-import java.nio.file.Path;
-import io.vertx.core.net.PemKeyCertOptions;
-import java.io.IOException;
-import io.walrus.internal.PasswordToken;
-import java.util.List;
-import io.vertx.core.Vertx;
-import io.walrus.node.AuditLines;
-import io.walrus.node.Policies;
-import org.junit.jupiter.api.AfterEach;
-import io.walrus.node.NodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
+import io.vertx.core.Vertx;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
+import io.vertx.core.net.PemKeyCertOptions;
+import io.walrus.internal.PasswordToken;
+import io.walrus.node.AuditLines;
+import io.walrus.node.NodeFixture;
+import io.walrus.node.Policies;
+import io.walrus.node.RawClient;
+import io.walrus.node.adapter.kafka.RawKafkaClient;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The refusals that no check of a token or a password sees reach the audit log too. */
 @Tag("slow")

@@ -1,6 +1,5 @@
 package io.walrus.metadata.codec;
 
-import io.walrus.metadata.WithinShare;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
@@ -39,6 +38,7 @@ import io.walrus.metadata.TransactionChange;
 import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.TrimPoint;
 import io.walrus.metadata.UseSegment;
+import io.walrus.metadata.WithinShare;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,8 +1,7 @@
 package io.walrus.node.adapter.kafka;
 
-import io.walrus.node.security.access.ConnectionShare;
-import java.util.function.IntSupplier;
 import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.ConnectionShare;
 import io.walrus.node.security.access.Identity;
 import io.walrus.node.security.access.Login;
 import io.walrus.node.security.access.LoginMethod;
@@ -15,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.IntSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;

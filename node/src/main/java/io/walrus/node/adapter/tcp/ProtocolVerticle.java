@@ -1,7 +1,5 @@
 package io.walrus.node.adapter.tcp;
 
-import io.walrus.node.security.access.ConnectionShare;
-import io.walrus.node.security.access.AccessGate;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
@@ -15,6 +13,8 @@ import io.walrus.node.observe.report.NodeReports;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.security.access.AccessControl;
+import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.ConnectionShare;
 import io.walrus.node.security.access.Quotas;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;

@@ -1,7 +1,5 @@
 package io.walrus.node.adapter.tcp;
 
-import io.walrus.node.security.access.DeadLetterRights;
-import io.walrus.protocol.GroupCommand;
 import io.vertx.core.Context;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.TopicKind;
@@ -11,6 +9,7 @@ import io.walrus.node.observe.report.NodeReports;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.security.access.AccessGate;
+import io.walrus.node.security.access.DeadLetterRights;
 import io.walrus.node.security.access.Login;
 import io.walrus.node.security.access.LoginMethod;
 import io.walrus.node.security.access.Origin;
@@ -24,6 +23,7 @@ import io.walrus.node.task.Stages;
 import io.walrus.node.task.WriteCork;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Refusal;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;

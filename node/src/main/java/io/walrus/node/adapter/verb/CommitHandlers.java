@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.verb;
 
-import io.walrus.node.task.Shares;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
@@ -12,6 +11,7 @@ import io.walrus.node.plane.KafkaGroupCodecs;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.Call;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.RecordCommand;

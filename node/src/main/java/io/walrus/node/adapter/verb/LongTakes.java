@@ -1,20 +1,20 @@
 package io.walrus.node.adapter.verb;
 
-import java.util.Optional;
-import io.walrus.node.task.Limit;
-import io.walrus.node.task.Shares;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.node.operation.wait.Waiters;
 import io.walrus.node.operation.wait.Waiters.Event;
 import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.segment.Reason;
+import io.walrus.node.task.Limit;
 import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,11 +1,10 @@
 package io.walrus.node.adapter.verb;
 
-import java.util.List;
 import io.vertx.core.json.JsonObject;
-import io.walrus.node.operation.topic.NewTopic;
 import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.routed.RoutedRemovals;
+import io.walrus.node.operation.topic.NewTopic;
 import io.walrus.node.operation.topic.TopicChanges;
 import io.walrus.node.plane.DataPlane;
 import io.walrus.node.plane.ReplyCodecs;
@@ -18,6 +17,7 @@ import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 

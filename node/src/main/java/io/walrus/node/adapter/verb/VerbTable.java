@@ -1,13 +1,12 @@
 package io.walrus.node.adapter.verb;
 
-import java.util.function.BiConsumer;
-import io.walrus.node.task.Requester;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.Call;
 import io.walrus.node.routing.ReplySize;
 import io.walrus.node.routing.Route;
+import io.walrus.node.task.Requester;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -16,6 +15,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;

@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.verb;
 
-import io.walrus.node.task.Requester;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
@@ -12,6 +11,7 @@ import io.walrus.node.routing.Answer;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.node.task.Requester;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;

@@ -1,25 +1,25 @@
 package io.walrus.node.command.store;
 
+import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TrimPoint;
-import java.util.stream.Collectors;
-import java.util.TreeMap;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import io.walrus.cli.output.CliFailure;
-import java.util.Map;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeSet;
-import io.walrus.cli.output.ExitCode;
-import java.util.List;
-import io.walrus.metadata.CursorPosition;
-import io.walrus.node.storage.remote.PartitionCatalog;
-import java.util.ArrayList;
 import io.walrus.node.command.store.StoreContents.Cluster;
 import io.walrus.node.command.store.StoreContents.History;
+import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.node.storage.remote.PartitionCatalog.Row;
 import io.walrus.node.storage.remote.PartitionCatalog.Topic;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The topics that {@code walrus store attach} adds to a cluster. Pure.

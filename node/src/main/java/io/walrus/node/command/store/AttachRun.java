@@ -1,25 +1,25 @@
 package io.walrus.node.command.store;
 
-import io.walrus.node.storage.remote.AttachedStores;
-import java.io.IOException;
-import io.walrus.protocol.BackupCommand;
 import io.vertx.core.json.JsonArray;
-import io.walrus.cli.connection.ServerConnection;
-import java.util.UUID;
 import io.vertx.core.json.JsonObject;
-import java.util.TreeMap;
-import java.util.Optional;
-import io.walrus.protocol.Reply;
-import java.util.function.Function;
+import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.protocol.ErrorCode;
-import java.nio.charset.StandardCharsets;
-import java.io.UncheckedIOException;
 import io.walrus.cli.output.ExitCode;
-import java.util.List;
+import io.walrus.node.storage.remote.AttachedStores;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.node.storage.remote.PartitionCatalog.Row;
+import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
 
 /**
  * One run of {@code walrus store attach}. It is a restore of single topics that loads no entries,

@@ -1,25 +1,25 @@
 package io.walrus.node.command.store;
 
-import io.walrus.metadata.RetentionRule;
-import java.util.Objects;
-import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.command.WalrusCommand;
-import java.util.TreeMap;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import io.walrus.text.ByteSize;
-import io.walrus.metadata.RemoteCopy;
 import io.walrus.cli.command.ServerCommand;
+import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
-import java.util.Map;
 import io.walrus.cli.output.ExitCode;
-import java.util.List;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.RetentionRule;
+import io.walrus.node.command.store.StoreContents.History;
 import io.walrus.node.storage.remote.PartitionCatalog;
-import picocli.CommandLine;
+import io.walrus.text.ByteSize;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import io.walrus.node.command.store.StoreContents.History;
 
 /** {@code walrus store attach LOCATION}: adds another cluster's uploaded history to this one. */
 @CommandLine.Command(

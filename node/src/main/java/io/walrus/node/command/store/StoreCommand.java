@@ -1,7 +1,7 @@
 package io.walrus.node.command.store;
 
-import picocli.CommandLine;
 import io.walrus.cli.command.Subcommand;
+import picocli.CommandLine;
 
 /** {@code walrus store}: the commands about the object store of tiered topics. */
 @CommandLine.Command(

@@ -1,20 +1,20 @@
 package io.walrus.node.command.store;
 
-import io.walrus.text.ByteSize;
-import io.vertx.core.json.JsonObject;
-import io.walrus.cli.output.OutputFormat;
-import io.walrus.node.storage.remote.PartitionCatalog;
-import java.util.List;
 import io.vertx.core.json.JsonArray;
-import io.walrus.cli.output.TextTable;
-import picocli.CommandLine;
+import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.Subcommand;
-import java.time.Instant;
 import io.walrus.cli.output.FormatOption;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
+import io.walrus.cli.output.OutputFormat;
+import io.walrus.cli.output.TextTable;
 import io.walrus.node.command.store.StoreContents.Cluster;
 import io.walrus.node.command.store.StoreContents.History;
+import io.walrus.node.storage.remote.PartitionCatalog;
+import io.walrus.text.ByteSize;
+import java.time.Instant;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
 
 /** {@code walrus store list LOCATION}: shows what an object store holds. */
 @CommandLine.Command(

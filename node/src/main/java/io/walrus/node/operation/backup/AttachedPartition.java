@@ -1,28 +1,28 @@
 package io.walrus.node.operation.backup;
 
-import io.walrus.node.storage.remote.AttachedStores;
-import io.walrus.metadata.SegmentState;
-import java.util.Collections;
-import io.walrus.metadata.TrimPoint;
-import io.walrus.metadata.Replica;
-import io.walrus.metadata.TopicSettings;
-import java.util.Optional;
-import io.walrus.metadata.TopicName;
-import io.walrus.metadata.TransactionCheckpoint;
-import io.walrus.metadata.ProducerCheckpoint;
-import java.util.OptionalLong;
-import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.Compacted;
-import io.walrus.node.storage.producer.ProducerHistory;
-import io.walrus.metadata.Loss;
 import io.walrus.metadata.CursorPosition;
-import java.util.List;
-import io.walrus.node.storage.remote.PartitionCatalog;
-import io.walrus.node.storage.producer.ProducerHistoryFormat;
-import java.util.ArrayList;
-import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.ProducerCheckpoint;
+import io.walrus.metadata.Replica;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicName;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.metadata.TransactionCheckpoint;
+import io.walrus.metadata.TrimPoint;
+import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.node.storage.producer.ProducerHistoryFormat;
+import io.walrus.node.storage.remote.AttachedStores;
+import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.node.storage.remote.PartitionCatalog.Row;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Turns another cluster's catalog into a partition whose history is offloaded.

@@ -1,10 +1,5 @@
 package io.walrus.node.operation.backup;
 
-import io.walrus.node.storage.remote.PartitionCatalog;
-import io.walrus.node.storage.remote.ObjectKey;
-import io.walrus.node.storage.remote.RemoteStore;
-import io.walrus.node.task.Failures;
-import io.walrus.node.storage.remote.AttachedStores;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -30,6 +25,11 @@ import io.walrus.node.segment.replica.RestoredSegments;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.remote.AttachedStores;
+import io.walrus.node.storage.remote.ObjectKey;
+import io.walrus.node.storage.remote.PartitionCatalog;
+import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.task.Failures;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;

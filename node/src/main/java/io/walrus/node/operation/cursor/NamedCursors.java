@@ -1,7 +1,6 @@
 package io.walrus.node.operation.cursor;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.WithinShare;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
 import io.walrus.metadata.MetadataCommand;
@@ -10,6 +9,7 @@ import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.WithinShare;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;

@@ -1,9 +1,8 @@
 package io.walrus.node.operation.group;
 
-import io.walrus.node.task.Shares;
-import io.walrus.metadata.TopicMetadata;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.append.AppendResult;
 import io.walrus.node.operation.topic.StateReplicas;
 import io.walrus.node.segment.RefusedException;
@@ -11,6 +10,7 @@ import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;
+import io.walrus.node.task.Shares;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;

@@ -1,19 +1,19 @@
 package io.walrus.node.operation.kafkagroup;
 
-import java.util.Optional;
-import io.walrus.node.task.Limit;
-import io.walrus.node.task.Shares;
 import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.ErrorCode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;

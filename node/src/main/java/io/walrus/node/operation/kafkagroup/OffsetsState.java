@@ -1,7 +1,5 @@
 package io.walrus.node.operation.kafkagroup;
 
-import java.util.function.ToLongFunction;
-import io.walrus.node.task.Shares;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.CommittedOffset;
 import io.walrus.internal.KafkaGroupFormat;
@@ -10,6 +8,7 @@ import io.walrus.internal.PendingOffsets;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.operation.coordinator.StateMachine;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.Partition;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -21,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,7 +1,5 @@
 package io.walrus.node.operation.kafkagroup;
 
-import io.walrus.metadata.FeatureLevel;
-import io.walrus.node.task.Shares;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.CommittedOffset;
 import io.walrus.internal.KafkaGroupFormat;
@@ -9,6 +7,7 @@ import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.internal.PendingOffsets;
 import io.walrus.internal.PendingOffsets.OffsetKey;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.coordinator.Coordinator;
@@ -20,6 +19,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.HashSet;

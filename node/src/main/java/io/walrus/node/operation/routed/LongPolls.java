@@ -1,9 +1,5 @@
 package io.walrus.node.operation.routed;
 
-import java.util.Optional;
-import io.walrus.node.task.Shares;
-import io.walrus.node.task.Limit;
-import io.walrus.node.task.Requester;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.group.Groups;
@@ -16,12 +12,16 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Limit;
+import io.walrus.node.task.Requester;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Shares;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,5 @@
 package io.walrus.node.operation.routed;
 
-import io.walrus.node.task.Shares;
 import io.walrus.client.OffsetRange;
 import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.metadata.CursorPosition;
@@ -30,6 +29,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.task.Requester;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.report.EntryCount;
 import io.walrus.report.GroupReport;

@@ -1,7 +1,5 @@
 package io.walrus.node.operation.routed;
 
-import io.walrus.node.segment.RefusedException;
-import io.walrus.node.task.Shares;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
@@ -19,7 +17,9 @@ import io.walrus.node.routing.Call;
 import io.walrus.node.routing.peer.Lane;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Shares;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.report.GroupReport;

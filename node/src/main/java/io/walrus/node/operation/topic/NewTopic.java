@@ -1,8 +1,8 @@
 package io.walrus.node.operation.topic;
 
-import io.walrus.node.task.Shares;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.RetentionRule;
+import io.walrus.node.task.Shares;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.walrus.node.operation.topic;
 
-import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataService;

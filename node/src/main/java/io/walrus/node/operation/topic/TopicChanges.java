@@ -1,10 +1,7 @@
 package io.walrus.node.operation.topic;
 
-import java.util.stream.Collectors;
-import io.walrus.node.task.Shares;
-import io.walrus.metadata.FeatureLevel;
-import io.walrus.metadata.WithinShare;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.LeaderRotation;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -17,6 +14,7 @@ import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.WithinShare;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.segment.NextLeader;
 import io.walrus.node.segment.Reason;
@@ -28,6 +26,7 @@ import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
@@ -42,6 +41,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Creates, deletes and configures topics in the metadata of the cluster. Any thread; nothing

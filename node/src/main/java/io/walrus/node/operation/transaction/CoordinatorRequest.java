@@ -1,12 +1,12 @@
 package io.walrus.node.operation.transaction;
 
-import io.walrus.node.task.Shares;
-import java.util.Objects;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A request to the coordinator of some transactional ids. {@link Transactions} explains each. */

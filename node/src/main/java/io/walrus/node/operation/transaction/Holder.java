@@ -1,14 +1,14 @@
 package io.walrus.node.operation.transaction;
 
-import io.walrus.node.task.Shares;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import java.util.Objects;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 

@@ -1,11 +1,11 @@
 package io.walrus.node.operation.transaction;
 
-import java.util.Optional;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.LinkedHashMap;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * The holders of one coordinator's ids. Each collection begins with the holder that has been idle

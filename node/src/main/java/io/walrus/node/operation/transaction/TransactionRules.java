@@ -1,10 +1,7 @@
 package io.walrus.node.operation.transaction;
 
-import java.util.function.ToIntFunction;
-import java.util.Collection;
-import io.walrus.node.task.Shares;
-import io.walrus.metadata.WithinShare;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.WithinShare;
 import io.walrus.node.operation.transaction.Holder.Ending;
 import io.walrus.node.operation.transaction.Holder.Result;
 import io.walrus.node.operation.transaction.TransactionRecord.Begun;
@@ -16,14 +13,17 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.ProducerEpoch;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**

@@ -1,6 +1,5 @@
 package io.walrus.node.operation.transaction;
 
-import io.walrus.node.task.Shares;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
@@ -12,6 +11,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Shares;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TransactionalProducer;

@@ -1,8 +1,8 @@
 package io.walrus.node.security.access;
 
+import io.walrus.metadata.AccessPolicy;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Shares;
-import io.walrus.metadata.AccessPolicy;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;

@@ -1,9 +1,9 @@
 package io.walrus.node.security.access;
 
-import io.walrus.node.task.Shares;
 import io.walrus.metadata.Acl;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.Acl.Resource;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionalProducer;

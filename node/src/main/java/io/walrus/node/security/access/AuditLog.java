@@ -1,12 +1,12 @@
 package io.walrus.node.security.access;
 
-import io.walrus.node.security.tls.ClientCertificates;
-import java.util.Set;
 import io.walrus.node.security.access.AuditEvent.Client;
+import io.walrus.node.security.tls.ClientCertificates;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.logging.AuditSink;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 

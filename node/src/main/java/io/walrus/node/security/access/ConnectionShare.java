@@ -1,7 +1,7 @@
 package io.walrus.node.security.access;
 
-import java.util.Optional;
 import io.walrus.node.task.Shares;
+import java.util.Optional;
 import java.util.function.IntSupplier;
 
 /**

@@ -1,14 +1,14 @@
 package io.walrus.node.security.access;
 
-import java.util.Optional;
+import io.walrus.metadata.Acl.Operation;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.FeatureLevel;
-import io.walrus.metadata.ClusterMetadata;
-import java.util.List;
-import io.walrus.protocol.Partition;
-import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.task.Shares;
+import io.walrus.protocol.Partition;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * Keeps a group's default dead-letter topic, {@code TOPIC.GROUP.dead}, from being a way into

@@ -1,13 +1,13 @@
 package io.walrus.node.security.tls;
 
-import javax.net.ssl.SSLException;
-import java.util.Objects;
-import java.util.Locale;
+import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.function.BiConsumer;
-import java.net.Socket;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**

@@ -1,26 +1,26 @@
 package io.walrus.node.segment.tiering;
 
-import java.util.HashSet;
-import io.walrus.node.task.Ticker;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.ViewChange;
-import io.walrus.node.storage.remote.CatalogKey;
-import io.walrus.node.segment.Refusals;
-import java.util.HashMap;
 import io.walrus.node.segment.Reason;
-import org.jspecify.annotations.Nullable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.TimeUnit;
-import java.util.Iterator;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.remote.CatalogKey;
+import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stages;
+import io.walrus.node.task.Ticker;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import io.walrus.metadata.ClusterMetadata;
-import java.util.ArrayList;
-import io.walrus.metadata.FeatureLevel;
-import io.walrus.node.task.SerialTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes the catalogs of partitions that are gone, or no longer tiered. The first live node lists

@@ -1,30 +1,30 @@
 package io.walrus.node.segment.tiering;
 
-import io.walrus.node.storage.remote.Ownership;
-import java.io.IOException;
-import java.util.concurrent.ConcurrentHashMap;
-import io.walrus.node.task.Ticker;
-import io.walrus.node.storage.remote.CatalogKey;
-import io.walrus.node.segment.Refusals;
-import java.util.Arrays;
-import io.walrus.node.storage.format.StoredTopic;
-import java.util.Optional;
-import io.walrus.node.segment.Reason;
 import io.walrus.internal.store.ObjectStore;
-import java.util.concurrent.CompletableFuture;
-import io.walrus.metadata.SegmentMetadata;
-import java.util.concurrent.TimeUnit;
 import io.walrus.internal.store.StoreException;
-import io.walrus.node.task.Stages;
-import java.util.Map;
-import java.util.List;
-import io.walrus.node.storage.remote.PartitionCatalog;
-import java.util.concurrent.CompletionStage;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.task.SerialTask;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.CatalogKey.Found;
+import io.walrus.node.storage.remote.Ownership;
+import io.walrus.node.storage.remote.PartitionCatalog;
+import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Stages;
+import io.walrus.node.task.Ticker;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Keeps the {@link PartitionCatalog} of each tiered partition up to date. The partition's leader

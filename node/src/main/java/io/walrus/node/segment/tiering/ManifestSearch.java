@@ -1,27 +1,27 @@
 package io.walrus.node.segment.tiering;
 
-import io.walrus.node.task.EscapingLogger;
-import java.io.IOException;
-import java.util.Collections;
-import io.walrus.node.storage.remote.CatalogKey;
-import io.walrus.node.storage.remote.ObjectKey;
-import io.walrus.node.segment.compaction.OldSegments;
-import java.util.HashMap;
-import java.util.Optional;
-import io.walrus.node.storage.remote.Manifest;
-import io.walrus.node.storage.packed.ObjectTail;
 import io.walrus.internal.store.ObjectStore;
-import java.util.concurrent.CompletableFuture;
+import io.walrus.internal.store.ObjectStore.Item;
+import io.walrus.metadata.Compacted;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.Compacted;
-import java.util.Map;
 import io.walrus.metadata.Tiering;
-import java.util.List;
-import java.util.concurrent.CompletionStage;
-import java.util.ArrayList;
+import io.walrus.node.segment.compaction.OldSegments;
+import io.walrus.node.storage.packed.ObjectTail;
+import io.walrus.node.storage.remote.CatalogKey;
+import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.Manifest.Piece;
-import io.walrus.internal.store.ObjectStore.Item;
+import io.walrus.node.storage.remote.ObjectKey;
+import io.walrus.node.task.EscapingLogger;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /**
  * Rebuilds a missing or damaged manifest from the other objects in the store, without writing any.

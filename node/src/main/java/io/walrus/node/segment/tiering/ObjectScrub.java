@@ -1,7 +1,7 @@
 package io.walrus.node.segment.tiering;
 
-import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.node.segment.tiering.ObjectPass.Target;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.EscapingLogger;

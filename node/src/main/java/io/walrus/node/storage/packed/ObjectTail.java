@@ -3,10 +3,10 @@ package io.walrus.node.storage.packed;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.producer.SegmentSummary;
-import java.io.IOException;
-import java.util.Optional;
 import io.walrus.wal.WalException;
+import java.io.IOException;
 import java.util.Arrays;
+import java.util.Optional;
 
 /**
  * What the summary and the index at the end of a segment's object say about it.

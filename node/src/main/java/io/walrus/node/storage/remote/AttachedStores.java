@@ -1,15 +1,15 @@
 package io.walrus.node.storage.remote;
 
-import java.io.IOException;
-import io.walrus.internal.store.ObjectStores;
 import io.walrus.internal.store.ObjectStore;
-import io.walrus.metadata.RemoteCopy;
-import java.util.Iterator;
+import io.walrus.internal.store.ObjectStores;
 import io.walrus.internal.store.StoreException;
-import java.util.Map;
+import io.walrus.metadata.RemoteCopy;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 
 /**
  * Reads the keys of the form {@code LOCATION#KEY} from the stores of other clusters, and passes all

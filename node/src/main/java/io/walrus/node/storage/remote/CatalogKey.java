@@ -1,14 +1,14 @@
 package io.walrus.node.storage.remote;
 
-import java.util.TreeMap;
-import java.util.SortedMap;
-import java.util.Comparator;
-import java.util.Optional;
-import java.util.regex.Matcher;
-import java.io.IOException;
-import java.util.regex.Pattern;
 import io.walrus.internal.store.ObjectStore;
+import java.io.IOException;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**

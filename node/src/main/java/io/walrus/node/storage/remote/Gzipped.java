@@ -1,15 +1,15 @@
 package io.walrus.node.storage.remote;
 
-import java.util.zip.GZIPInputStream;
+import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.StoreException;
+import io.walrus.metadata.codec.MetadataCodec;
+import io.walrus.metadata.codec.MetadataFormatException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import io.walrus.metadata.codec.MetadataFormatException;
-import io.walrus.metadata.codec.MetadataCodec;
-import java.util.zip.GZIPOutputStream;
 import java.io.IOException;
 import java.util.Optional;
-import io.walrus.internal.store.StoreException;
-import io.walrus.internal.store.ObjectStore;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
 
 /** A versioned document of {@link MetadataCodec} in a gzip member, which supplies the checksum. */
 record Gzipped<T>(String name, Class<T> type, int bytesMax) {

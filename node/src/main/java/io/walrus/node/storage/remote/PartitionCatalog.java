@@ -1,24 +1,24 @@
 package io.walrus.node.storage.remote;
 
-import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.Compacted;
-import io.walrus.metadata.TrimPoint;
-import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.SegmentMetadata;
-import java.util.List;
-import java.util.stream.Stream;
+import io.walrus.metadata.Compacted;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FoldCommand;
-import java.util.SortedMap;
-import java.util.Optional;
-import io.walrus.metadata.TopicName;
 import io.walrus.metadata.ReadRule;
-import io.walrus.metadata.TopicSettings;
-import java.util.Objects;
-import java.io.IOException;
-import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.RetentionRule;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicName;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.metadata.TrimPoint;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.stream.Stream;
 
 /**
  * The object from which a partition's uploaded history can be read without its cluster. It names no

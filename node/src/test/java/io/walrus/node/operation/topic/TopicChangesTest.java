@@ -1,6 +1,5 @@
 package io.walrus.node.operation.topic;
 
-import io.walrus.node.task.Shares;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.MetadataCommand;
@@ -8,6 +7,7 @@ import io.walrus.metadata.MetadataCommand.CreateTopic;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.task.Shares;
 import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;

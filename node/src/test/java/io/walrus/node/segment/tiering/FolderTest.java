@@ -1,6 +1,5 @@
 package io.walrus.node.segment.tiering;
 
-import io.walrus.node.storage.remote.ObjectKey;
 import static io.walrus.node.segment.tiering.TieredNodes.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,6 +12,7 @@ import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.storage.remote.Manifest;
+import io.walrus.node.storage.remote.ObjectKey;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

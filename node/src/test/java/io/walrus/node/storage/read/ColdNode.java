@@ -1,6 +1,5 @@
 package io.walrus.node.storage.read;
 
-import io.walrus.node.storage.remote.CatalogKey;
 import static io.walrus.node.NodeFixture.await;
 
 import io.vertx.core.Vertx;
@@ -17,6 +16,7 @@ import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.adapter.kafka.RawKafkaClient;
+import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.Manifest.Piece;
 import io.walrus.node.storage.remote.RemoteStore;

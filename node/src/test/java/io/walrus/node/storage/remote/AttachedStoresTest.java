@@ -1,15 +1,16 @@
 package io.walrus.node.storage.remote;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import java.io.IOException;
-import io.walrus.internal.store.DirectoryStore;
-import org.junit.jupiter.api.Test;
-import io.walrus.internal.store.ObjectStore;
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Path;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.walrus.internal.store.DirectoryStore;
+import io.walrus.internal.store.ObjectStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class AttachedStoresTest {
     private static final String NAME = "/7/0/1-1-0123456789abcdef";

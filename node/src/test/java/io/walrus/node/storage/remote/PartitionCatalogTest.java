@@ -1,25 +1,26 @@
 package io.walrus.node.storage.remote;
 
-import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.TrimPoint;
-import io.walrus.metadata.RemoteCopy;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.internal.store.DirectoryStore;
 import io.walrus.metadata.Compacted;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.ReadRule;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentSize;
-import java.util.Map;
-import java.nio.file.Path;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.metadata.TrimPoint;
+import io.walrus.node.storage.remote.PartitionCatalog.Row;
 import java.io.IOException;
 import java.io.InputStream;
-import io.walrus.internal.store.DirectoryStore;
-import io.walrus.metadata.TopicSettings;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import io.walrus.metadata.RetentionRule;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import java.util.List;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.walrus.node.storage.remote.PartitionCatalog.Row;
 
 final class PartitionCatalogTest {
     private static final SegmentSize SIZE = new SegmentSize(10, 900, 1_000, 2_000);

@@ -1,10 +1,10 @@
 package io.walrus.metadata.raft.transport;
 
-import java.util.function.BiConsumer;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.ServerSSLOptions;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /**

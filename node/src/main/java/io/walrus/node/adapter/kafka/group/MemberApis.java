@@ -1,13 +1,13 @@
 package io.walrus.node.adapter.kafka.group;
 
-import java.util.Optional;
-import java.util.function.Supplier;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.errors.GroupMaxSizeReachedException;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;

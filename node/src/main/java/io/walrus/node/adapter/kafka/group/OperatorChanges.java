@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.kafka.group;
 
-import io.walrus.node.task.Shares;
 import io.walrus.internal.CommittedOffset;
 import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.internal.OffsetsChange;
@@ -9,6 +8,7 @@ import io.walrus.node.operation.kafkagroup.OffsetsEditor;
 import io.walrus.node.operation.kafkagroup.OffsetsState;
 import io.walrus.node.operation.kafkagroup.StoredOffsets;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.ErrorCode;
 import java.net.InetAddress;
 import java.util.List;

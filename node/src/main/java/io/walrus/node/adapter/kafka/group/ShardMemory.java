@@ -1,16 +1,15 @@
 package io.walrus.node.adapter.kafka.group;
 
-import java.util.Optional;
+import io.walrus.metadata.OffsetsTopic;
+import io.walrus.metadata.WithinShare;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.operation.kafkagroup.StoredOffsets;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Shares;
-import io.walrus.node.operation.kafkagroup.StoredOffsets;
-import org.jspecify.annotations.Nullable;
-import io.walrus.node.adapter.kafka.api.KafkaRequest;
-import io.walrus.metadata.WithinShare;
-import io.walrus.metadata.OffsetsTopic;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -18,6 +17,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the heap that the groups of one shard use. At the limit, new members and offsets are

@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.kafka.group;
 
-import java.util.function.Supplier;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.Scheduler;
 import java.util.HashMap;
@@ -9,6 +8,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorExecutor;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;

@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.kafka.group;
 
-import io.walrus.node.task.Shares;
 import static io.walrus.node.adapter.kafka.group.OneBroker.GROUP;
 import static io.walrus.node.adapter.kafka.group.OneBroker.PARTITION;
 import static org.apache.kafka.common.protocol.Errors.GROUP_AUTHORIZATION_FAILED;
@@ -11,6 +10,7 @@ import io.walrus.internal.CommittedOffset;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
+import io.walrus.node.task.Shares;
 import io.walrus.protocol.Partition;
 import java.util.List;
 import java.util.Set;

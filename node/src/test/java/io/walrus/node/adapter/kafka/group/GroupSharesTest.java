@@ -1,14 +1,15 @@
 package io.walrus.node.adapter.kafka.group;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
-import io.walrus.node.operation.coordinator.CoordinatorTopic;
-import org.junit.jupiter.api.BeforeEach;
-import io.walrus.metadata.MetadataCommand;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import io.walrus.metadata.FeatureLevel;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** One user cannot take all the memory of a coordinator. */
 final class GroupSharesTest {
