@@ -64,7 +64,8 @@ import org.junit.jupiter.api.io.TempDir;
  * With 0.2.0, transactions are refused until the level is raised. With 0.3.0, one stays open across
  * each restart, and each mix of versions compacts a topic and takes a compressed batch. That
  * cluster requires a token throughout, and gets a user at level 10. With 0.4.0, the cluster is at
- * level 10 throughout, so batches stay compressed, and a {@link TieredLedger} runs too.
+ * level 10, so batches stay compressed, and a {@link TieredLedger} runs too, whose history is
+ * attached once the level is raised.
  *
  * <p>The tests of all releases but the newest have the tag {@code upgrades}.
  *
@@ -141,7 +142,10 @@ class RollingUpgradeTest {
             upgradeAndRollBack(Release.V0_4_0, released);
 
             awaitValues(released, BatchesAfterUpgrade.TOPIC, batches.values());
-            assertThat(featureLevel(1)).isEqualTo(10);
+            cluster.ids().forEach(this::upgrade);
+            raiseTheLevelFrom(10);
+            ledger.appendAndCheck();
+            ledger.attachAndCheck(dir.resolve("store"));
             cluster.passed();
         }
     }

@@ -66,6 +66,22 @@ final class TieredLedger {
         }
     }
 
+    /** Checks that the catalog also describes the objects that the release has uploaded. */
+    void attachAndCheck(Path store) {
+        WalrusJar.Result result =
+                WalrusJar.run(
+                        WalrusJar.path(),
+                        "store",
+                        "attach",
+                        store.toString(),
+                        "ledger",
+                        "--as=copy",
+                        "--addr=127.0.0.1:" + cluster.clientPort(1),
+                        operator());
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        assertThat(asOperator("tail", "copy", "--from=beginning").lines()).isEqualTo(values);
+    }
+
     private void append(Path jar) {
         int offset = values.size();
         String value = "booking " + offset;
@@ -97,8 +113,12 @@ final class TieredLedger {
                 .containsExactly(values.size() << 20);
     }
 
-    private void asOperator(String... words) {
-        run(released, 1, List.of("--token-file=" + dir.resolve("token")), words);
+    private String asOperator(String... words) {
+        return run(released, 1, List.of(operator()), words);
+    }
+
+    private String operator() {
+        return "--token-file=" + dir.resolve("token");
     }
 
     private String asClerk(Path jar, int node, String... words) {
