@@ -328,7 +328,7 @@ public final class RemoteReads implements CopyReads {
         }
 
         /**
-         * The search reads only the block with the answer, so its end stands in for a damaged one.
+         * The search reads only the block with the answer, so it returns the end of a damaged one.
          */
         private long offsetAtTime(Piece piece, long millis) {
             return pastTrimmedDamage(

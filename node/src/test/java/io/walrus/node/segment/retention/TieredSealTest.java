@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Each table gives the age that one setting asks for by itself. An empty value is not set. */
+/** Each table gives the age that one setting asks for on its own. An empty value is not set. */
 final class TieredSealTest {
     private static final long HOUR = Duration.ofHours(1).toMillis();
     private static final long DAY = 24 * HOUR;
