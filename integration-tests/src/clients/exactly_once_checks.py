@@ -186,23 +186,20 @@ class ExactlyOnce:
         """franz-go's test copies records through a chain of groups, and compares the result itself."""
         suite = suites.FranzGo()
         suite.program = install.franz_go_tests_for_crashes(suite.sources)
-        log = BUILD / "logs" / name / "TestTxnEtl.log"
         with ThreadPoolExecutor(1) as pool, contextlib.ExitStack() as running:
             bootstrap, nodes = start_cluster(product, name, running)
             running.callback(suite.abort)
-            suite.environment = {"KGO_SEEDS": bootstrap, "KGO_TEST_RECORDS": 40_000, "KGO_TEST_MAX_TOPIC_PARTS": 7,
+            suite.environment = {"KGO_SEEDS": bootstrap, "KGO_TEST_RECORDS": 20_000, "KGO_TEST_MAX_TOPIC_PARTS": 7,
                                  "KGO_LOG_LEVEL": "none"}
-            # This selects one chain for each group protocol. With all six, about 90 clients would saturate two cores,
-            # and the last two chains would create their topics during a kill, which the test does not retry.
-            test = pool.submit(suite.run, "TestTxnEtl/range", log)
-            kills = 0
-            for node in nodes:
-                if wait([test], timeout=4).done:
-                    break
+            for number, node in enumerate(nodes, 1):
+                log = BUILD / "logs" / name / f"TestTxnEtl-{number}.log"
+                # This selects one chain for each group protocol. With all six, about 90 clients would saturate two
+                # cores, and the last two chains could create their topics during a kill, which the test does not retry.
+                test = pool.submit(suite.run, "TestTxnEtl/range", log)
+                assert not wait([test], timeout=5).done, f"the test ended before the kill; see {log}"
                 node.crash_and_restart()
-                kills += 1
+                statuses = test.result()
+                assert set(statuses.values()) == {suites.Status.PASSED}, (
+                    f"expected only passes, got {statuses}; see {log}")
                 product.await_settled(nodes)
-            statuses = test.result()
-        assert set(statuses.values()) == {suites.Status.PASSED}, f"expected only passes, got {statuses}; see {log}"
-        assert kills == len(nodes), f"the test ended after only {kills} kills; raise KGO_TEST_RECORDS"
-        return f"{len(statuses)} subtests; {kills} kills of nodes"
+        return f"{len(statuses)} subtests for each of {len(nodes)} kills of nodes"
