@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A topic of several files of which some were never synced: what a power cut leaves of them is told
@@ -119,11 +120,7 @@ final class FailedForceCrashProofTest {
         assertThat(unmarked).as("lives that ended before their mark").isPositive();
     }
 
-    /**
-     * Where there is a mark, the next life writes everything again, and its sync means something.
-     * Where there is none, nobody knows of the failed force: what was promised before it is kept
-     * all the same, and what is lost is told.
-     */
+    /** The next process must keep the promise of its own sync, with or without a mark. */
     private void dieAndLosePower(FsyncPolicy policy, Backend backend, int step, int seed) {
         String how = "%s, step %d, seed %d".formatted(policy, step, seed);
         LogOnDisk log = failed(policy, backend, step, seed);
@@ -135,13 +132,37 @@ final class FailedForceCrashProofTest {
         assertThat(requireWhole(log, ALL, how)).isEqualTo(ALL);
         log.wal.sync();
         log.cutPowerAndOpen(seed);
-        if (mark || policy instanceof FsyncPolicy.Each) {
-            assertThat(log.wal.recovery().damages()).as(how).isEmpty();
-            assertThat(log.wal.endOffset(TOPIC)).as(how).isEqualTo(ALL + 1);
-        } else {
-            requirePromisedOrTold(log, how);
-        }
+        assertThat(log.wal.recovery().damages()).as(how).isEmpty();
+        assertThat(log.wal.endOffset(TOPIC)).as(how).isEqualTo(ALL + 1);
         log.wal.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {LogLayout.CATALOG, LogLayout.CURSORS, LogLayout.STREAMS})
+    void syncIsDurableAfterAFailureThatLeftNoMark(String failing) {
+        for (int seed = 0; seed < 2 * SEEDS; seed++) {
+            LogOnDisk log = logOf(FsyncPolicy.none(), Backend.MAPPED);
+            log.wal.shareFilesAbove(seed % 2);
+            append(log, 0, SYNCED);
+            for (int cursor = 0; cursor < 100; cursor++) {
+                log.wal.commit(TOPIC, "reader-" + cursor, 7);
+            }
+            log.disk.cutPowerAfterFault(0);
+            log.disk.failOnce(DiskCall.FORCE, file -> file.startsWith(DIR.resolve(failing)), 0);
+            refused(log.wal::sync);
+            SimulatedDisk next = log.disk.processCrash();
+            assertThat(next.exists(DIR.resolve(LogLayout.FAILURE_MARK))).isFalse();
+
+            openOn(log, next);
+            log.wal.sync();
+            log.cutPowerAndOpen(seed);
+
+            requireWhole(log, SYNCED, "seed " + seed);
+            for (int cursor = 0; cursor < 100; cursor++) {
+                assertThat(log.wal.cursor(TOPIC, "reader-" + cursor)).hasValue(7);
+            }
+            log.wal.close();
+        }
     }
 
     /** The append that hears of it may be there or not: so it was told. */
@@ -172,16 +193,6 @@ final class FailedForceCrashProofTest {
         assertThat(log.wal.recovery().damages()).as(how).isEmpty();
         assertThat(log.wal.endOffset(TOPIC)).as(how).isEqualTo(found + 1);
         log.wal.close();
-    }
-
-    private static void requirePromisedOrTold(LogOnDisk log, String how) {
-        RecoveryReport report = log.wal.recovery();
-        boolean told = !report.damages().isEmpty() || !report.cuts().isEmpty();
-        assertThat(told || log.wal.endOffset(TOPIC) == ALL + 1).as(how).isTrue();
-        for (int n = 0; n < SYNCED; n++) {
-            Entry entry = log.wal.readAt(TOPIC, n, 1).get(0);
-            assertThat(entry.bytes()).as(how).isEqualTo(LogOnDisk.bytes(text(n)));
-        }
     }
 
     /** Some entries synced, more appended, then a force of their file that fails, then the end. */

@@ -56,7 +56,8 @@ public final class LeakCheck
 
     private static void requireNoMore(ExtensionContext context, Supplier<OpenResources> held) {
         OpenResources before = before(context);
-        if (held.get().moreThan(before).isEmpty()) {
+        // A failed test has usually skipped its cleanup, so waiting would only delay its report.
+        if (context.getExecutionException().isPresent() || held.get().moreThan(before).isEmpty()) {
             return;
         }
         Awaitility.await(context.getDisplayName())

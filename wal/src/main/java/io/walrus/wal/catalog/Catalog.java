@@ -10,7 +10,7 @@ import io.walrus.wal.format.CatalogFormat;
 import io.walrus.wal.format.CatalogRecord;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.health.DiskErrors;
-import io.walrus.wal.health.FailureMark;
+import io.walrus.wal.health.UnsyncedBytes;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -149,7 +149,7 @@ public final class Catalog implements Closeable {
             List<CatalogRecord> live = scan.state().records();
             boolean mostlyDead =
                     scan.records() > COMPACT_RECORDS_MIN && live.size() < scan.records() / 2;
-            boolean must = FailureMark.isIn(disk, dir) || scan.gap();
+            boolean must = scan.gap();
             if (must || (mayRewrite && (mostlyDead || !scan.damagedCopies().isEmpty()))) {
                 // Windows cannot replace a file that is open.
                 file.close();
@@ -162,6 +162,7 @@ public final class Catalog implements Closeable {
                 file.endAt(scan.end());
             }
             file.endsAt(scan.end());
+            new UnsyncedBytes(disk, dir).rewrite(file.path(), 0, scan.end());
             file.force();
             return new Catalog(file, scan, scan.sequence());
         } catch (IOException | RuntimeException | Error failed) {

@@ -10,6 +10,7 @@ import io.walrus.wal.format.CursorSlotFormat.Copy;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.format.Zeros;
 import io.walrus.wal.health.DiskErrors;
+import io.walrus.wal.health.UnsyncedBytes;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
@@ -71,6 +72,7 @@ public final class CursorStore implements Closeable {
                 }
                 create(disk, dir);
             }
+            new UnsyncedBytes(disk, dir).rewrite(path);
             return open(disk, path);
         } catch (IOException refused) {
             throw DiskErrors.of("open the cursor file", path, refused);

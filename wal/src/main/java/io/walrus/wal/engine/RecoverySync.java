@@ -34,7 +34,7 @@ final class RecoverySync {
         for (Stream stream : engine.allStreams()) {
             for (StreamFile file : stream.chain().files()) {
                 if (file.isBehind()) {
-                    owe(stream, file);
+                    engine.dirty().written(stream, file);
                 }
             }
         }
@@ -52,17 +52,7 @@ final class RecoverySync {
         disk.syncDirectory(dir);
     }
 
-    private void owe(Stream stream, StreamFile file) throws IOException {
-        if (distrusted) {
-            FailureMark.writeAgain(disk, file.path(), 0, file.sizeBytes());
-        }
-        engine.dirty().written(stream, file);
-    }
-
     private void takeCursors() throws IOException {
-        if (distrusted) {
-            FailureMark.writeAgain(disk, dir.resolve(LogLayout.CURSORS), 0, Long.MAX_VALUE);
-        }
         var known = engine.streamCursors();
         if (known.mend()) {
             engine.cursorsDirty().set(true);

@@ -1,28 +1,18 @@
 package io.walrus.wal.health;
 
 import io.walrus.wal.disk.Disk;
-import io.walrus.wal.disk.DiskFile;
-import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.format.LogLayout;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
  * An empty file that records a failed write or sync since the machine was started.
  *
- * <p>After a failed sync the system may keep bytes in memory that are not on disk, consider them
- * written, and report success for the next sync (the PostgreSQL "fsyncgate" of 2018). So the next
- * opening on the same running machine writes again whatever was not known to be durable. The mark
- * needs no sync: a machine that loses it has lost those bytes too, and recovery notices.
- *
- * <p>A process that is killed between the failure and its mark leaves none. Nothing acknowledged as
- * durable is lost by that; but a later {@code sync()} may report bytes as durable that are not,
- * except under {@code each()}, whose journal writes them again.
+ * <p>It makes the next opening rewrite whole files; see {@link UnsyncedBytes}. The mark needs no
+ * sync: a machine that loses it has lost its cache too, and recovery notices.
  */
 public final class FailureMark {
 
-    private static final int CHUNK_BYTES = 1 << 20;
     private static final int ATTEMPTS = 2;
 
     private FailureMark() {}
@@ -49,21 +39,5 @@ public final class FailureMark {
     /** Everything is known to be durable again. */
     public static void remove(Disk disk, Path dir) throws IOException {
         disk.delete(dir.resolve(LogLayout.FAILURE_MARK));
-    }
-
-    /** The same bytes to the same place: the next sync has to write them. */
-    public static void writeAgain(Disk disk, Path path, long from, long to) throws IOException {
-        try (DiskFile file = disk.open(path)) {
-            long end = Math.min(to, file.size());
-            for (long at = from; at < end; ) {
-                ByteBuffer chunk = LittleEndian.allocate((int) Math.min(CHUNK_BYTES, end - at));
-                int read = file.read(at, chunk);
-                if (read <= 0) {
-                    return;
-                }
-                file.write(at, chunk.flip());
-                at += read;
-            }
-        }
     }
 }

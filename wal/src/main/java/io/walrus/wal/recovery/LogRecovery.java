@@ -11,7 +11,7 @@ import io.walrus.wal.file.SealedFiles;
 import io.walrus.wal.file.SharedFiles;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.LogLayout;
-import io.walrus.wal.health.FailureMark;
+import io.walrus.wal.health.UnsyncedBytes;
 import io.walrus.wal.stream.FileChain;
 import io.walrus.wal.stream.SharedLogs;
 import io.walrus.wal.stream.Stream;
@@ -36,7 +36,7 @@ public final class LogRecovery {
     private final Catalog catalog;
     private final CursorStore cursors;
     private final RecoveryReportBuilder findings = new RecoveryReportBuilder();
-    private final boolean distrusted;
+    private final UnsyncedBytes unsynced;
     private final SharedFiles sharedFiles = new SharedFiles();
     private final SharedRecovery shared;
 
@@ -48,7 +48,7 @@ public final class LogRecovery {
         this.disk = disk;
         this.catalog = catalog;
         this.cursors = cursors;
-        this.distrusted = FailureMark.isIn(disk, options.directory());
+        this.unsynced = new UnsyncedBytes(disk, options.directory());
         this.shared =
                 new SharedRecovery(
                         disk,
@@ -134,8 +134,14 @@ public final class LogRecovery {
         removeOrphans(services.streamsDir());
     }
 
-    private static Stream stream(
-            StreamContext services, StreamRecord record, RecoveredStream found) {
+    private Stream stream(StreamContext services, StreamRecord record, RecoveredStream found)
+            throws IOException {
+        for (StreamFile file : found.chain()) {
+            if (file.isBehind()) {
+                unsynced.rewrite(
+                        file.path(), file.usedBytes() - file.unsyncedBytes(), file.usedBytes());
+            }
+        }
         var stream = new Stream(services, record.id(), record.name());
         stream.recovered(
                 record.startOffset(),
@@ -184,7 +190,7 @@ public final class LogRecovery {
                 record,
                 LogLayout.streamIn(options.directory(), record.id()),
                 findings,
-                distrusted);
+                unsynced);
     }
 
     /** Directories of streams that were deleted, or whose creation a power cut took. */

@@ -14,7 +14,7 @@ import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.format.PreallocationMark;
 import io.walrus.wal.format.Zeros;
-import io.walrus.wal.health.FailureMark;
+import io.walrus.wal.health.UnsyncedBytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ final class StreamRecovery {
     private final StreamRecord record;
     private final RecoveryReportBuilder findings;
     private final Path dir;
-    private final boolean distrusted;
+    private final UnsyncedBytes unsynced;
     private final Set<Integer> blank = new HashSet<>();
     private String stopped;
     private long endOffset;
@@ -51,24 +51,20 @@ final class StreamRecovery {
     private boolean areSharedLogsIntact;
     private boolean hasSharedFrames;
 
-    /**
-     * @param distrusted a sync failed here while the machine was up: what a force says of bytes
-     *     that were not written again since means nothing
-     */
     StreamRecovery(
             Disk disk,
             FileFactory files,
             StreamRecord record,
             Path dir,
             RecoveryReportBuilder findings,
-            boolean distrusted) {
+            UnsyncedBytes unsynced) {
         this.disk = disk;
 
         this.files = files;
         this.record = record;
         this.findings = findings;
         this.dir = dir;
-        this.distrusted = distrusted;
+        this.unsynced = unsynced;
     }
 
     /** Reports that the shared logs have lost nothing that was durable. */
@@ -482,6 +478,9 @@ final class StreamRecovery {
         }
         found.file()
                 .foundIndexed(found.header(), scan.end(), found.mark().bytes(), scan.nextOffset());
+        int durable = Math.min(scan.end(), Math.max(found.mark().bytes(), scan.durableBytes()));
+        // A new file counts its header as durable before its first sync.
+        found.file().syncedUpTo(durable > FileHeader.BYTES ? durable : 0);
     }
 
     /**
@@ -513,9 +512,7 @@ final class StreamRecovery {
         int used = found.file().usedBytes();
         long end = found.file().endOffset();
         disk.syncDirectory(dir);
-        if (distrusted) {
-            FailureMark.writeAgain(disk, found.path(), 0, found.bytes());
-        }
+        unsynced.rewrite(found.path(), 0, used);
         try (DiskFile file = disk.open(found.path())) {
             file.force();
             ByteBuffer bytes = LittleEndian.allocate(FileHeader.BYTES);

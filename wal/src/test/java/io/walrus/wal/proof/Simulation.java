@@ -308,6 +308,10 @@ public final class Simulation {
                 complete("a failing " + call);
                 faulty = true;
                 disk.failOnce(call, random.nextInt(4));
+                if (call == DiskCall.FORCE && random.nextInt(3) == 0) {
+                    complete("a crash will follow before that failure is recorded");
+                    disk.cutPowerAfterFault(0);
+                }
             }
             case 88, 89, 90 -> {
                 int calls = random.nextInt(25);
@@ -763,8 +767,6 @@ public final class Simulation {
             }
             crash = Crash.PROCESS;
         }
-        // A process that is gone before it can leave word of a failed sync is not played.
-        crash = faulty && disk.isOff() ? Crash.POWER : crash;
         complete("crash: " + crash);
         crashDisk(crash);
         open(crash);
