@@ -30,7 +30,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class BackupSource {
 
-    private static final int READ_BYTES = 512 << 10;
+    static final int READ_BYTES = 512 << 10;
+
     private static final Set<ErrorCode> REMOVED = Set.of(ErrorCode.NO_TOPIC, ErrorCode.GONE);
     private static final Set<ErrorCode> REMOVED_OR_TOO_OLD =
             Set.of(ErrorCode.NO_TOPIC, ErrorCode.GONE, ErrorCode.NO_COMMAND);

@@ -48,9 +48,6 @@ final class PartitionCopy {
     /** The size of fewer bytes is not worth a request. */
     static final int MEASURED_BYTES_MIN = 16 << 10;
 
-    /** A restore treats a larger block as one large entry. */
-    static final int BLOCK_BYTES_MAX = 2 << 20;
-
     private final BackupSource source;
     private final BlockStore store;
     private final Part part;
@@ -78,6 +75,7 @@ final class PartitionCopy {
         for (var found : candidates(earlier, copied)) {
             Segment segment = found.getKey();
             NavigableMap<Long, BackupBlock> candidates = found.getValue();
+            var dump = new SegmentDump(source, part, segment);
             boolean isProven =
                     !comparesAll && part.missing(segment) > 0 && continues(earlier, segment);
             for (long offset = segment.count() - part.missing(segment);
@@ -88,7 +86,7 @@ final class PartitionCopy {
                                 ? Optional.empty()
                                 : reuse(segment, offset, candidate, isProven);
                 if (block.isEmpty()) {
-                    block = fetch(segment, offset, candidates);
+                    block = fetch(dump, segment, offset, candidates);
                 }
                 if (block.isEmpty()) {
                     return false;
@@ -236,16 +234,17 @@ final class PartitionCopy {
      * In a compacted segment, the block ends where an earlier one starts, so that it can be reused.
      */
     private Optional<BackupBlock> fetch(
-            Segment segment, long offset, NavigableMap<Long, BackupBlock> candidates)
+            SegmentDump dump,
+            Segment segment,
+            long offset,
+            NavigableMap<Long, BackupBlock> candidates)
             throws IOException {
-        Optional<List<Buffer>> read =
-                source.readSome(part, segment, offset, segment.count() - offset);
+        List<Buffer> read = dump.blockAt(offset);
         if (read.isEmpty()) {
             return Optional.empty();
         }
-        boolean isThorough = wouldOutgrow(segment, read.get());
-        List<Buffer> dumped =
-                isThorough ? withRestOfBatch(segment, offset, read.get()) : read.get();
+        boolean isThorough = wouldOutgrow(segment, read);
+        List<Buffer> dumped = isThorough ? dump.withRestOfBatch(read) : read;
         long end = offset + DumpedHoles.spanOf(dumped);
         Long boundary = candidates.floorKey(end);
         if (segment.isCompacted()
@@ -262,7 +261,7 @@ final class PartitionCopy {
 
     private boolean wouldOutgrow(Segment segment, List<Buffer> dumped) {
         if (!outgrown.containsKey(segment.number())
-                && bytesOf(dumped) >= MEASURED_BYTES_MIN
+                && SegmentDump.bytesOf(dumped) >= MEASURED_BYTES_MIN
                 && storedBytes(segment) > 0) {
             double allowedBytes =
                     GROWTH_MAX * storedBytes(segment) * dumped.size() / segment.entries();
@@ -271,34 +270,6 @@ final class PartitionCopy {
                     PackFile.compress(BackupBlock.encode(dumped)).length > allowedBytes);
         }
         return outgrown.getOrDefault(segment.number(), false);
-    }
-
-    /** Adds the entries that were appended with the last one, since they compress best together. */
-    private List<Buffer> withRestOfBatch(Segment segment, long offset, List<Buffer> first) {
-        var all = new ArrayList<>(first);
-        long millis = first.get(first.size() - 1).getLong(0);
-        long bytes = bytesOf(first);
-        for (long next = offset + DumpedHoles.spanOf(first); next < segment.count(); ) {
-            Optional<List<Buffer>> more =
-                    source.readSome(part, segment, next, segment.count() - next);
-            if (more.isEmpty()) {
-                return all;
-            }
-            for (Buffer entry : more.get()) {
-                bytes += Integer.BYTES + entry.length();
-                if (bytes > BLOCK_BYTES_MAX
-                        || (!DumpedHoles.isHole(entry) && entry.getLong(0) != millis)) {
-                    return all;
-                }
-                all.add(entry);
-                next += DumpedHoles.spanOf(entry);
-            }
-        }
-        return all;
-    }
-
-    private static long bytesOf(List<Buffer> dumped) {
-        return dumped.stream().mapToLong(entry -> Integer.BYTES + entry.length()).sum();
     }
 
     /**

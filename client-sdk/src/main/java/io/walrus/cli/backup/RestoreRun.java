@@ -48,7 +48,7 @@ final class RestoreRun {
     /**
      * A larger block is one large entry, for whose compression a node first has to reserve memory.
      */
-    private static final int PACKED_BLOCK_BYTES_MAX = PartitionCopy.BLOCK_BYTES_MAX;
+    private static final int PACKED_BLOCK_BYTES_MAX = SegmentDump.BLOCK_BYTES_MAX;
 
     /** Limits the memory that a node needs for one request. */
     private static final int LOADED_ENTRIES_MAX = 10_000;

@@ -28,14 +28,18 @@ final class DefaultQuota {
         clients.repeat(4_000, () -> clients.connect().send(limit(clients.time.oneOf(rates))));
     }
 
+    void set(int bytesPerSecond) {
+        clients.insist(limit(bytesPerSecond));
+    }
+
     /** Slows down even a client that is alone. */
     void tighten() {
-        clients.insist(limit(TINY_RATE));
+        set(TINY_RATE);
     }
 
     /** Lets all waiting requests start. */
     void relax() {
-        clients.insist(limit(AMPLE_RATE));
+        set(AMPLE_RATE);
     }
 
     /** Returns what {@link #relax} leaves in the metadata. */

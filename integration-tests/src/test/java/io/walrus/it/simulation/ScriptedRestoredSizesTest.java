@@ -77,6 +77,17 @@ final class ScriptedRestoredSizesTest {
                 });
     }
 
+    @Test
+    void batchesStaySmallIfAQuotaShrinksTheRepliesToABackup() {
+        restoreAfter(
+                script -> {
+                    var quota = new DefaultQuota(script.clients);
+                    quota.set(4 << 10);
+                    script.backUp(dir);
+                    quota.relax();
+                });
+    }
+
     private void restoreAfter(Consumer<Script> backUp) {
         Consumer<Cluster> addStore =
                 cluster -> TieringChecks.attach(cluster, new SimulatedStore(time));
@@ -92,7 +103,12 @@ final class ScriptedRestoredSizesTest {
                     shared.check();
                     backUp.accept(script);
 
-                    script.restore(dir, Map.of(SharedTopic.TOPIC, COPY));
+                    var backup = new BackupCommands(dir);
+                    Map<String, String> names = Map.of(SharedTopic.TOPIC, COPY);
+                    script.clients.await(
+                            BlockingClient.start(
+                                    script.clients, link -> backup.restore(link, 1, names)));
+                    time.runFor(500);
 
                     shared.checkCopy("the restored topic", script.clients, COPY, shared.values());
                 });
