@@ -44,9 +44,16 @@ public final class HeldStreams {
         return measure(wal, stream, held -> wal.isSealed(held) ? 1 : 0) == 1;
     }
 
-    /** False for a stream that does not exist. */
+    /** False for a stream that does not exist. A cursor counts even if its position is damaged. */
     public static boolean hasCursor(Wal wal, String stream, String cursor) {
-        return measure(wal, stream, held -> wal.cursor(held, cursor).isPresent() ? 1 : 0) == 1;
+        try {
+            return measure(wal, stream, held -> wal.cursor(held, cursor).isPresent() ? 1 : 0) == 1;
+        } catch (WalException refused) {
+            if (refused.kind() == WalException.Kind.DAMAGED) {
+                return true;
+            }
+            throw refused;
+        }
     }
 
     /** Returns 0 for a stream that does not exist. */
