@@ -10,7 +10,7 @@ import java.util.zip.CRC32C;
  */
 public final class ObjectCheck {
 
-    private static final int RANGE_BYTES = 16 << 20;
+    private static final int RANGE_BYTES = 32 << 20;
 
     private final long bytes;
     private final long count;

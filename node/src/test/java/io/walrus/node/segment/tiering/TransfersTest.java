@@ -204,7 +204,7 @@ final class TransfersTest {
 
     @Test
     void offloadingReadsTheWholeObjectAgain() {
-        nodes.seal(TOPIC, noise(17, 1 << 20), 17);
+        nodes.seal(TOPIC, noise(33, 1 << 20), 33);
         nodes.runFor(120_000);
         assertThat(nodes.requests).containsExactly("commit", "read", "read");
         nodes.requests.clear();
