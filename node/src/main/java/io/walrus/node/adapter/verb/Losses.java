@@ -18,6 +18,7 @@ import io.walrus.node.assembly.maintenance.AbandonedSegments;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.packed.ObjectSalvage;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.LossCommand;
@@ -258,6 +259,7 @@ public final class Losses implements VerbTable.Feature {
                 segment.holders(view),
                 segment.isGivenUp(),
                 group.map(GroupTopic::group),
-                segment.count());
+                segment.count(),
+                ObjectSalvage.appliesTo(segment));
     }
 }
