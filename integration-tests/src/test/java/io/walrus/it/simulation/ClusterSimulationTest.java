@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -24,13 +24,15 @@ final class ClusterSimulationTest {
     /** This many seeds must reach every form of a batch, and every step of tiering. */
     private static final int COVERING_SEEDS = 12;
 
+    /** A long search reports several faults at once. */
+    private static final int FAILED_SEEDS_MAX = 8;
+
     private static final String FORCED = System.getProperty("walrus.features", "");
 
     @Test
     @Tag("seeds")
     void everyRunKeepsItsPromisesAndRecovers() {
-        List<Simulation.Result> results =
-                ProductionLog.diverted(ClusterSimulationTest::runUntilOneFails);
+        List<Simulation.Result> results = ProductionLog.diverted(ClusterSimulationTest::runSeeds);
 
         assertThat(results)
                 .filteredOn(result -> !result.failures().isEmpty())
@@ -120,17 +122,17 @@ final class ClusterSimulationTest {
         throw new AssertionError("no run has a Kafka consumer that joins its group");
     }
 
-    private static List<Simulation.Result> runUntilOneFails() {
-        var hasFailed = new AtomicBoolean();
+    private static List<Simulation.Result> runSeeds() {
+        var failed = new AtomicInteger();
         return Seeds.of(DEFAULT_SEEDS)
                 .parallel()
-                .filter(seed -> !hasFailed.get())
+                .filter(seed -> failed.get() < FAILED_SEEDS_MAX)
                 .mapToObj(
                         seed -> {
                             Simulation.Result result =
                                     Simulation.run(
                                             seed, Features.of(seed).forced(FORCED), Seeds.trace());
-                            hasFailed.compareAndSet(false, !result.failures().isEmpty());
+                            failed.addAndGet(result.failures().isEmpty() ? 0 : 1);
                             return result;
                         })
                 .toList();
