@@ -108,7 +108,7 @@ public sealed interface OperationsCommand extends MetadataCommand.OfLaterLevels 
 
         @Override
         public int featureLevel() {
-            if (RestoreCommands.hasAttached(partition)) {
+            if (partition.hasAttachedSegments()) {
                 return FeatureLevel.OWNERSHIP;
             }
             if (partition.removedHoles() > 0

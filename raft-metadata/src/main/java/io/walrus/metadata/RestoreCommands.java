@@ -100,7 +100,7 @@ final class RestoreCommands {
         var segments = new ArrayList<SegmentMetadata>();
         TopicMetadata before = staged.get(part.name());
         if (before != null
-                && hasAttached(before)
+                && before.hasAttachedSegments()
                 && before.lastSegment().number() > part.lastSegment().number()) {
             // A delayed repetition of an earlier step must not cut the history short.
             return Commands.unchanged(state);
@@ -127,12 +127,6 @@ final class RestoreCommands {
         return Objects.equals(before, next.partitions().get(part.name()))
                 ? Commands.unchanged(state)
                 : Commands.changed(state.withRestore(Optional.of(next), state.version()));
-    }
-
-    static boolean hasAttached(TopicMetadata partition) {
-        return partition.segments().stream()
-                .flatMap(segment -> segment.remote().stream())
-                .anyMatch(RemoteCopy::isAttached);
     }
 
     private static boolean isChain(List<SegmentMetadata> segments) {

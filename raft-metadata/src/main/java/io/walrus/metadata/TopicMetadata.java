@@ -428,6 +428,18 @@ public record TopicMetadata(
         return transactions.isEmpty() || number < transactions.get().firstUnstableSegment();
     }
 
+    /** Returns how many offsets of a segment, from one of them on, are before the topic's start. */
+    public long trimmedOffsets(SegmentMetadata segment, long from) {
+        return Math.max(0, startOffset() - segment.baseOffset().orElseThrow() - from);
+    }
+
+    /** Returns whether some segments are objects in the store of another cluster. */
+    public boolean hasAttachedSegments() {
+        return segments.stream()
+                .flatMap(segment -> segment.remote().stream())
+                .anyMatch(RemoteCopy::isAttached);
+    }
+
     /** Returns whether sealed segments are uploaded, if the cluster has an object store. */
     public boolean isTiered() {
         return TopicSettings.asksForUploads(settings)

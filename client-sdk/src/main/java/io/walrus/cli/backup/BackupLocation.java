@@ -9,8 +9,6 @@ import io.walrus.internal.store.ObjectStore.Item;
 import io.walrus.internal.store.ObjectStore.Upload;
 import io.walrus.internal.store.ObjectStores;
 import io.walrus.internal.store.OutageRetries;
-import io.walrus.internal.store.StoreException;
-import io.walrus.internal.store.StoreException.Kind;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -125,19 +123,7 @@ abstract sealed class BackupLocation implements Closeable
     }
 
     final Optional<byte[]> find(String key) throws IOException {
-        return find(store, key, Integer.MAX_VALUE);
-    }
-
-    /** Returns the start of an object, or nothing if it does not exist. */
-    static Optional<byte[]> find(ObjectStore store, String key, int bytesMax) throws IOException {
-        try {
-            return Optional.of(store.read(key, 0, bytesMax));
-        } catch (IOException failure) {
-            if (StoreException.is(Kind.NOT_FOUND, failure)) {
-                return Optional.empty();
-            }
-            throw failure;
-        }
+        return store.find(key, Integer.MAX_VALUE);
     }
 
     final byte[] read(String key) throws IOException {

@@ -147,7 +147,7 @@ final class BucketLock {
 
     /** Returns the last announcement, whether or not its change was made. */
     Optional<Intent> intent() throws IOException {
-        Optional<byte[]> found = BackupLocation.find(store, key + INTENT, Integer.MAX_VALUE);
+        Optional<byte[]> found = store.find(key + INTENT, Integer.MAX_VALUE);
         if (found.isEmpty()) {
             return Optional.empty();
         }
@@ -187,7 +187,7 @@ final class BucketLock {
     }
 
     private Optional<String> text(String object) throws IOException {
-        return BackupLocation.find(store, object, HOLDER_BYTES_MAX)
+        return store.find(object, HOLDER_BYTES_MAX)
                 .map(bytes -> new String(bytes, StandardCharsets.UTF_8));
     }
 

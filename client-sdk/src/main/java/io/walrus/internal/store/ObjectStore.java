@@ -3,6 +3,7 @@ package io.walrus.internal.store;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -68,6 +69,18 @@ public interface ObjectStore extends Closeable {
         return read(key, 0, Integer.MAX_VALUE);
     }
 
+    /** Returns the start of an object, or nothing if it does not exist. */
+    default Optional<byte[]> find(String key, int bytesMax) throws IOException {
+        try {
+            return Optional.of(read(key, 0, bytesMax));
+        } catch (IOException failure) {
+            if (StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
+                return Optional.empty();
+            }
+            throw failure;
+        }
+    }
+
     /**
      * Returns the objects at any depth below a prefix, which is empty or ends with a slash, by key.
      */
@@ -92,12 +105,7 @@ public interface ObjectStore extends Closeable {
 
     /** Deletes the unfinished uploads of a key that has neither an object nor a writer. */
     default void discardUploads(String key) throws IOException {
-        try {
-            read(key, 0, 1);
-        } catch (IOException failure) {
-            if (!StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
-                throw failure;
-            }
+        if (find(key, 1).isEmpty()) {
             delete(key);
         }
     }

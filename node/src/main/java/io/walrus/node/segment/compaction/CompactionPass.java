@@ -251,7 +251,7 @@ final class CompactionPass {
         long storedBytes = inputUsage.getOrDefault(input.number(), Usage.Size.NONE).storedBytes();
         double share = (double) storedBytes / Math.max(1, plan.facts().size(input).bytes());
         var stored = new StoredSegment(topic, input.number(), input.generation());
-        long from = isRepair() ? Repairs.trimmedOffsets(plan.facts().topic(), input) : 0;
+        long from = isRepair() ? plan.facts().topic().trimmedOffsets(input, 0) : 0;
         return scanner.scan(
                 input, from, writer.survivorsOf(input, share, node.store().packed().find(stored)));
     }

@@ -60,7 +60,7 @@ final class Repairs {
                             .filter(
                                     known ->
                                             StoredSegment.of(topic, known.number()).equals(segment))
-                            .filter(known -> isDue(segment, known, trimmedOffsets(topic, known)));
+                            .filter(known -> isDue(segment, known, topic.trimmedOffsets(known, 0)));
             if (due.isPresent()) {
                 return due;
             }
@@ -84,7 +84,7 @@ final class Repairs {
         Reply.Err error = Refusals.of(cause);
         long pauseMillis =
                 error.code() == ErrorCode.DAMAGED ? UNREADABLE_RETRY_MILLIS : RETRY_MILLIS;
-        var failure = new Failure(trimmedOffsets(topic, known), nowMillis() + pauseMillis);
+        var failure = new Failure(topic.trimmedOffsets(known, 0), nowMillis() + pauseMillis);
         Failure last = failures.put(segment, failure);
         if (last == null || last.trimmedOffsets() < failure.trimmedOffsets()) {
             LOG.log(
@@ -93,10 +93,6 @@ final class Repairs {
                     segment,
                     error.message());
         }
-    }
-
-    static long trimmedOffsets(TopicMetadata topic, SegmentMetadata segment) {
-        return Math.max(0, topic.startOffset() - segment.baseOffset().orElseThrow());
     }
 
     private long nowMillis() {

@@ -1,7 +1,6 @@
 package io.walrus.node.segment.tiering;
 
 import io.walrus.internal.store.ObjectStore;
-import io.walrus.internal.store.StoreException;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentMetadata;
@@ -266,16 +265,12 @@ final class CatalogWriter {
 
     private static void write(ObjectStore objects, String key, byte[] bytes) throws IOException {
         objects.create(key, bytes);
-        boolean isIntact;
-        try {
-            isIntact = Arrays.equals(bytes, objects.read(key, 0, bytes.length));
-        } catch (IOException failure) {
-            if (StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
-                // The next leader may have replaced it already.
-                throw Reason.STALE_VIEW.refusal("the new catalog " + key + " is no longer there");
-            }
-            throw failure;
+        Optional<byte[]> found = objects.find(key, bytes.length);
+        if (found.isEmpty()) {
+            // The next leader may have replaced it already.
+            throw Reason.STALE_VIEW.refusal("the new catalog " + key + " is no longer there");
         }
+        boolean isIntact = Arrays.equals(bytes, found.get());
         if (!isIntact) {
             objects.delete(key);
         }

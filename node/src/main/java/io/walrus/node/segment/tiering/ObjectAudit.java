@@ -52,9 +52,7 @@ final class ObjectAudit {
             return CompletableFuture.completedStage(afterDamage(pass, target, 0));
         }
         if (!copy.isManifest()) {
-            SegmentMetadata row = target.row();
-            return check(
-                    pass, target, new Manifest.Piece(row.number(), 0, Manifest.sizeOf(row), copy));
+            return check(pass, target, Manifest.Piece.of(target.row()));
         }
         if (!copy.key().equals(manifestKey)) {
             return paced(copy.tailBytes(), node.manifestOf(target.row()))

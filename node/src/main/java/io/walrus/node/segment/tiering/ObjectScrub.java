@@ -1,7 +1,7 @@
 package io.walrus.node.segment.tiering;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.tiering.ObjectPass.Target;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.EscapingLogger;
@@ -77,7 +77,9 @@ public final class ObjectScrub {
             return;
         }
         ClusterMetadata view = node.view();
-        if ((view.tiering().isEmpty() && !hasAttached(view))
+        if ((view.tiering().isEmpty()
+                        && view.topics().values().stream()
+                                .noneMatch(TopicMetadata::hasAttachedSegments))
                 || node.liveNodes().get().stream().anyMatch(id -> id < node.self().nodeId())) {
             latest = Optional.empty();
             return;
@@ -88,13 +90,6 @@ public final class ObjectScrub {
                         ObjectPass.start(
                                 view, latest, node.store().clock().wallMillis(), sampleBytes));
         steps.request();
-    }
-
-    private static boolean hasAttached(ClusterMetadata view) {
-        return view.topics().values().stream()
-                .flatMap(topic -> topic.segments().stream())
-                .flatMap(row -> row.remote().stream())
-                .anyMatch(RemoteCopy::isAttached);
     }
 
     public void stop() {

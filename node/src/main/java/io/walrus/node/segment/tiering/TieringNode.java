@@ -12,7 +12,6 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.replica.AppendLoad;
 import io.walrus.node.storage.SegmentStore;
-import io.walrus.node.storage.packed.ObjectSalvage;
 import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.storage.remote.RemoteStore.Lane;
@@ -52,9 +51,7 @@ public record TieringNode(
 
     /** Returns how many offsets of a segment, from {@code start} on, were trimmed. */
     long trimmedOffsets(String partition, SegmentMetadata row, long start) {
-        return view().topic(partition)
-                .map(topic -> ObjectSalvage.trimmedOffsets(topic, row, start))
-                .orElse(0L);
+        return view().topic(partition).map(topic -> topic.trimmedOffsets(row, start)).orElse(0L);
     }
 
     long monotonicMillis() {

@@ -2,7 +2,6 @@ package io.walrus.node.storage.packed;
 
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.engine.StorageFailures;
 import io.walrus.node.task.TimeSlice;
 import io.walrus.wal.WalException;
@@ -56,11 +55,6 @@ public final class ObjectSalvage {
         return row.isOffloaded()
                 && !row.remote().orElseThrow().isManifest()
                 && row.lastNumber() > row.number();
-    }
-
-    /** Returns how many offsets of a segment, from {@code start} on, were trimmed. */
-    public static long trimmedOffsets(TopicMetadata topic, SegmentMetadata row, long start) {
-        return Math.max(0, topic.startOffset() - row.baseOffset().orElseThrow() - start);
     }
 
     /** Returns empty if the object is not known to be merged, or if its blocks cannot be found. */

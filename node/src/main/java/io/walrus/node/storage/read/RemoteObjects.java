@@ -41,18 +41,13 @@ final class RemoteObjects {
         this.cache = local.descriptions().cache();
     }
 
-    /** Describes a segment as one piece, even if its copy is a manifest. */
-    static Piece wholeOf(SegmentMetadata row) {
-        return new Piece(row.number(), 0, row.size().orElseThrow(), row.remote().orElseThrow());
-    }
-
     static long endOf(Piece piece) {
         return piece.start() + piece.size().entries();
     }
 
     /** The pieces that end after an offset. */
     List<Piece> piecesFrom(SegmentMetadata row, long offset) {
-        Piece whole = wholeOf(row);
+        Piece whole = Piece.of(row);
         if (offset >= endOf(whole)) {
             return List.of();
         }

@@ -195,7 +195,7 @@ public final class RemoteReads implements CopyReads {
                                             new SegmentStateException(
                                                     segment + " has just changed; try again"));
             this.topic = segment.topic().knownIn(view).orElseThrow();
-            this.whole = RemoteObjects.wholeOf(row);
+            this.whole = Piece.of(row);
             this.count = row.count().orElseThrow();
         }
 
@@ -225,7 +225,7 @@ public final class RemoteReads implements CopyReads {
                 try {
                     return read.applyAsLong(from);
                 } catch (DamagedBlockException damage) {
-                    long trimmed = ObjectSalvage.trimmedOffsets(topic, row, piece.start());
+                    long trimmed = topic.trimmedOffsets(row, piece.start());
                     if (!row.isOffloaded()
                             || damage.endOffset() <= from
                             || damage.endOffset() > trimmed) {

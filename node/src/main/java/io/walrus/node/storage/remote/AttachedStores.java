@@ -104,16 +104,11 @@ public final class AttachedStores {
     /** As in the cluster's own store, absence counts only beside the marker of the key's owner. */
     private static void requireMarker(ObjectStore store, String key) throws IOException {
         String marker = RemoteStore.markerOf(key.split("/", 2)[0]);
-        try {
-            store.read(marker, 0, 1);
-        } catch (IOException failure) {
-            if (StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
-                throw new StoreException(
-                        StoreException.Kind.REFUSED,
-                        "the marker object %s is not in %s; check that every node reaches that bucket, or mounts that directory"
-                                .formatted(marker, store));
-            }
-            throw failure;
+        if (store.find(marker, 1).isEmpty()) {
+            throw new StoreException(
+                    StoreException.Kind.REFUSED,
+                    "the marker object %s is not in %s; check that every node reaches that bucket, or mounts that directory"
+                            .formatted(marker, store));
         }
     }
 

@@ -1,7 +1,6 @@
 package io.walrus.node.storage.remote;
 
 import io.walrus.internal.store.ObjectStore;
-import io.walrus.internal.store.StoreException;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.codec.MetadataFormatException;
 import java.io.ByteArrayInputStream;
@@ -23,14 +22,7 @@ record Gzipped<T>(String name, Class<T> type, int bytesMax) {
 
     /** Like {@link #decode}, and also returns empty if a working store lacks the object. */
     Optional<T> read(ObjectStore store, String key) throws IOException {
-        try {
-            return decode(store.read(key, 0, bytesMax));
-        } catch (IOException failure) {
-            if (StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
-                return Optional.empty();
-            }
-            throw failure;
-        }
+        return store.find(key, bytesMax).flatMap(this::decode);
     }
 
     /** Returns empty if the bytes are damaged, or from a newer release. */

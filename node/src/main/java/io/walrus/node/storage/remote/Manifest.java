@@ -29,6 +29,11 @@ public record Manifest(List<Piece> pieces) {
      * @param start the offset in the folded segment of the object's offset 0
      */
     public record Piece(int number, long start, SegmentSize size, RemoteCopy copy) {
+        /** Describes an uploaded segment as one piece, even if its copy is a manifest. */
+        public static Piece of(SegmentMetadata row) {
+            return new Piece(row.number(), 0, sizeOf(row), row.remote().orElseThrow());
+        }
+
         /** Returns this piece with a key in the same store as a manifest. */
         public Piece beside(RemoteCopy manifest) {
             return new Piece(number, start, size, copy.at(manifest.location()));
