@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,7 +28,25 @@ final class ClusterSimulationTest {
 
     private static final String FORCED = System.getProperty("walrus.features", "");
 
+    /** One run with all main features, which two tests share. */
+    private static final class CombinedRun {
+        static final Simulation.Result RESULT = run();
+
+        static Simulation.Result run() {
+            return ProductionLog.diverted(
+                    () -> Simulation.run(10, Features.MAIN, Optional.empty()));
+        }
+    }
+
     @Test
+    void mainFeaturesKeepTheirPromisesTogether() {
+        assertThat(CombinedRun.RESULT.failures()).isEmpty();
+        assertThat(CombinedRun.RESULT.operations()).isGreaterThan(100);
+        assertThat(CombinedRun.RESULT.happened()).containsAll(Features.MAIN.drawn());
+    }
+
+    @Test
+    @Tag("slow")
     @Tag("seeds")
     void everyRunKeepsItsPromisesAndRecovers() {
         List<Simulation.Result> results = ProductionLog.diverted(ClusterSimulationTest::runSeeds);
@@ -96,12 +113,7 @@ final class ClusterSimulationTest {
     @Tag("slow")
     void seedDeterminesTheWholeRun() {
         // The traces differ in the random number with which a backup names its pauses.
-        Supplier<Simulation.Result> run = () -> Simulation.run(10, Features.MAIN, Optional.empty());
-
-        Simulation.Result first = ProductionLog.diverted(run);
-
-        assertThat(first.operations()).isGreaterThan(100);
-        assertThat(ProductionLog.diverted(run).fingerprint()).isEqualTo(first.fingerprint());
+        assertThat(CombinedRun.run().fingerprint()).isEqualTo(CombinedRun.RESULT.fingerprint());
     }
 
     @Test

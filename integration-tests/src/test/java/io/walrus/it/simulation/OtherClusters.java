@@ -103,6 +103,7 @@ final class OtherClusters {
         }
         checks.skipToDeletion();
         staging.cluster.machines.forEach(Machine::kill);
+        checks.leaveObjectsOf(staging.cluster.tiering.orElseThrow());
         List<String> lost =
                 checks.referenced().stream()
                         .filter(key -> checks.store.stored(key).isEmpty())

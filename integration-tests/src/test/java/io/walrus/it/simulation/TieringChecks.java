@@ -40,6 +40,7 @@ final class TieringChecks {
     private final Set<String> begun = new HashSet<>();
     private final Set<String> written = new HashSet<>();
     private final Set<String> deletable = new HashSet<>();
+    private final Set<String> writtenByCopies = new HashSet<>();
 
     private final Map<String, List<String>> manifests = new HashMap<>();
     private ClusterMetadata checked = ClusterMetadata.EMPTY;
@@ -136,6 +137,14 @@ final class TieringChecks {
                     "ObjectsAreWrittenOnce: %s is written again, or is not a recorded upload"
                             .formatted(key));
         }
+    }
+
+    /**
+     * A recent copy uploads under the same name until it sees a newer claim. It needs those
+     * objects.
+     */
+    void leaveObjectsOf(TieringChecks copy) {
+        writtenByCopies.addAll(copy.written);
     }
 
     void beforeDelete(String key) {
@@ -247,6 +256,7 @@ final class TieringChecks {
         cluster.consensus.state().tiering().orElseThrow().keysWith(List.of()).forEach(leaked::add);
         leaked.removeIf(key -> !owns(key) || isMarker(key));
         leaked.removeAll(referenced());
+        leaked.removeAll(writtenByCopies);
         // A manifest stays for as long as it lists objects that the cluster has not adopted.
         leaked.removeIf(
                 key -> !manifests.getOrDefault(key, List.of()).stream().allMatch(this::owns));

@@ -43,12 +43,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** OIDC logins with a clock that the test moves, against a provider on the loopback address. */
+@Tag("slow")
 final class OidcProviderTest {
     private static final long HOUR = 3_600_000;
 

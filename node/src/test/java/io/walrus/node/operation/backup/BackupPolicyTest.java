@@ -21,10 +21,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshot 1 of a cluster with users has no passwords, and snapshot 2 has them. */
+@Tag("slow")
 final class BackupPolicyTest {
     private static final List<String> ALL = List.of("*");
     private static final NewToken ROOT = NewToken.of("root", ALL, ALL, ALL);
