@@ -6,6 +6,7 @@ import io.walrus.wal.Setups.Setup;
 import io.walrus.wal.disk.WindowsDisks;
 import io.walrus.wal.format.LogLayout;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -63,14 +64,19 @@ class WindowsRulesTest {
     }
 
     @Test
-    void catalogueIsRewrittenAfterAFailure() throws IOException {
+    void damagedCatalogIsReplacedAfterAFailure() throws IOException {
         try (Wal wal = Wal.open(WalOptions.in(dir), windows.strict())) {
             wal.append("orders", Setups.bytes("milk"));
         }
         Files.createFile(dir.resolve(LogLayout.FAILURE_MARK));
+        Path catalog = dir.resolve(LogLayout.CATALOG);
+        String intact = Files.readString(catalog, StandardCharsets.ISO_8859_1);
+        Files.writeString(
+                catalog, intact.replaceFirst("orders", "broken"), StandardCharsets.ISO_8859_1);
 
         try (Wal wal = Wal.open(WalOptions.in(dir), windows.strict())) {
             assertThat(Setups.textsFrom(wal, "orders", 0)).containsExactly("milk");
         }
+        assertThat(catalog).content(StandardCharsets.ISO_8859_1).doesNotContain("broken");
     }
 }
