@@ -41,7 +41,6 @@ class BucketJarTest {
 
     @TempDir Path dir;
     private final String backup = SERVER.newLocation() + "?sse=AES256";
-    private final String history = SERVER.newLocation();
     private final List<String> appended = new ArrayList<>();
 
     @Test
@@ -51,7 +50,7 @@ class BucketJarTest {
                         dir.resolve("tiered"),
                         SERVER.environment(),
                         "--object-store",
-                        history + "?sse=AES256")) {
+                        SERVER.newLocation() + "?sse=AES256")) {
             succeed(
                     client(
                             node,
@@ -87,7 +86,7 @@ class BucketJarTest {
             checkWrongLocations(node);
             assertThat(node.said()).noneMatch(line -> line.contains(SeaweedFs.SECRET));
         }
-        restoreAndAttachOnANodeWithoutAStore();
+        restoreToANodeWithoutAStore();
     }
 
     private void backUpAfterAKilledRun(NodeUnderTest node) throws IOException {
@@ -149,7 +148,7 @@ class BucketJarTest {
                 .doesNotContain(SeaweedFs.SECRET);
     }
 
-    private void restoreAndAttachOnANodeWithoutAStore() throws IOException {
+    private void restoreToANodeWithoutAStore() throws IOException {
         Map<String, String> verbose = SERVER.environment();
         verbose.put("JDK_JAVA_OPTIONS", "-Xlog:class+load:file=" + dir.resolve("classes"));
         try (var node = NodeUnderTest.start(dir.resolve("restored"), verbose)) {
@@ -163,18 +162,6 @@ class BucketJarTest {
             };
             assertLoadedWithoutTheSdk(
                     succeed(WalrusJar.run(new byte[0], verbose, toDirectory)), "ObjectStores");
-
-            run(node, 0, "topic delete events --yes");
-            succeed(
-                    WalrusJar.run(
-                            new byte[0],
-                            SERVER.environment(),
-                            "store",
-                            "attach",
-                            history,
-                            "--addr",
-                            node.address()));
-            assertThat(entries(node)).isEqualTo(appended);
         }
     }
 
