@@ -166,10 +166,15 @@ final class Script {
 
     /** Restores some topics under the given names, or the whole cluster if there are none. */
     void restore(Path dir, Map<String, String> names) {
+        restore(dir, names, "");
+    }
+
+    void restore(Path dir, Map<String, String> names, String expectedMessages) {
         time.runFor(500);
         var backup = new BackupCommands(dir);
         var restore = BlockingClient.start(clients, link -> backup.restore(link, 1, names));
-        assertThat(clients.await(restore)).isEqualTo(new BackupCommands.Result(1, ""));
+        assertThat(clients.await(restore))
+                .isEqualTo(new BackupCommands.Result(1, expectedMessages));
         time.runFor(500);
     }
 

@@ -85,10 +85,16 @@ final class ScriptedRestoredSizesTest {
                     quota.set(4 << 10);
                     script.backUp(dir);
                     quota.relax();
-                });
+                },
+                "The snapshot's users, ACLs and quotas were not restored, so this cluster's own rules apply to the topics."
+                        + System.lineSeparator());
     }
 
     private void restoreAfter(Consumer<Script> backUp) {
+        restoreAfter(backUp, "");
+    }
+
+    private void restoreAfter(Consumer<Script> backUp, String expectedMessages) {
         Consumer<Cluster> addStore =
                 cluster -> TieringChecks.attach(cluster, new SimulatedStore(time));
         Script.run(
@@ -103,12 +109,7 @@ final class ScriptedRestoredSizesTest {
                     shared.check();
                     backUp.accept(script);
 
-                    var backup = new BackupCommands(dir);
-                    Map<String, String> names = Map.of(SharedTopic.TOPIC, COPY);
-                    script.clients.await(
-                            BlockingClient.start(
-                                    script.clients, link -> backup.restore(link, 1, names)));
-                    time.runFor(500);
+                    script.restore(dir, Map.of(SharedTopic.TOPIC, COPY), expectedMessages);
 
                     shared.checkCopy("the restored topic", script.clients, COPY, shared.values());
                 });
