@@ -44,6 +44,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -133,7 +134,8 @@ final class TieredNodes implements AutoCloseable {
         var options =
                 new StorageOptions(
                         dir,
-                        FsyncPolicy.none(),
+                        // With none(), the inline worker would sync within an append.
+                        FsyncPolicy.every(Duration.ofHours(1)),
                         1_000,
                         1 << 20,
                         1,
