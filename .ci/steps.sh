@@ -1,9 +1,10 @@
 # shellcheck shell=bash
 # What .ci/run and .ci/deep share: the tools that the tests need, and steps that are timed and cannot pass by skipping.
-# The script that includes this file sets $work to a directory for its results.
+# The script that includes this file sets $work to a directory for its results, and $hang_minutes to the limit of a test.
 
 root=$PWD
 work=${work:?}
+hang_minutes=${hang_minutes:?}
 # The JDKs, the servers and the jars of the releases never change, so all clones share them.
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/walrus-ci
 seaweedfs=4.18
@@ -72,7 +73,8 @@ summary() {
 maven_tests() {
   local results
   results=$(mktemp "$work/$step.XXXXXX.tsv")
-  mvn -B -ntp -Dwalrus.results="$results" -Dwalrus.released.dir="$cache/released" "$@"
+  mvn -B -ntp -Dwalrus.results="$results" -Dwalrus.released.dir="$cache/released" \
+    -Dwalrus.hangMinutes="$hang_minutes" "$@"
   summary check "$results" "$root/.ci/allowed-skips.txt"
 }
 
