@@ -41,6 +41,7 @@ class BucketJarTest {
 
     @TempDir Path dir;
     private final String backup = SERVER.newLocation() + "?sse=AES256";
+    private final String history = SERVER.newLocation();
     private final List<String> appended = new ArrayList<>();
 
     @Test
@@ -50,7 +51,7 @@ class BucketJarTest {
                         dir.resolve("tiered"),
                         SERVER.environment(),
                         "--object-store",
-                        SERVER.newLocation() + "?sse=AES256")) {
+                        history + "?sse=AES256")) {
             succeed(
                     client(
                             node,
@@ -86,7 +87,7 @@ class BucketJarTest {
             checkWrongLocations(node);
             assertThat(node.said()).noneMatch(line -> line.contains(SeaweedFs.SECRET));
         }
-        restoreToANodeWithoutAStore();
+        restoreAndAttachOnANodeWithoutAStore();
     }
 
     private void backUpAfterAKilledRun(NodeUnderTest node) throws IOException {
@@ -148,7 +149,7 @@ class BucketJarTest {
                 .doesNotContain(SeaweedFs.SECRET);
     }
 
-    private void restoreToANodeWithoutAStore() throws IOException {
+    private void restoreAndAttachOnANodeWithoutAStore() throws IOException {
         Map<String, String> verbose = SERVER.environment();
         verbose.put("JDK_JAVA_OPTIONS", "-Xlog:class+load:file=" + dir.resolve("classes"));
         try (var node = NodeUnderTest.start(dir.resolve("restored"), verbose)) {
@@ -162,6 +163,18 @@ class BucketJarTest {
             };
             assertLoadedWithoutTheSdk(
                     succeed(WalrusJar.run(new byte[0], verbose, toDirectory)), "ObjectStores");
+
+            run(node, 0, "topic delete events --yes");
+            succeed(
+                    WalrusJar.run(
+                            new byte[0],
+                            SERVER.environment(),
+                            "store",
+                            "attach",
+                            history,
+                            "--addr",
+                            node.address()));
+            assertThat(entries(node)).isEqualTo(appended);
         }
     }
 
