@@ -230,6 +230,32 @@ record BackupManifest(
                     : List.of();
         }
 
+        /**
+         * Returns the blocks that overlap a segment which the cluster has since cut out of a larger
+         * one, by their offsets in it. The first offset may be negative.
+         */
+        NavigableMap<Long, BackupBlock> blocksAround(Part later, Segment segment) {
+            var found = new TreeMap<Long, BackupBlock>();
+            if (blocks.isEmpty() || !segment.isCompacted() || segment.mayHaveLostKeys()) {
+                return found;
+            }
+            long start = baseOffset() - later.baseOffsetOf(segment);
+            for (Segment own : segments()) {
+                if (own.count() > segment.count()
+                        && start <= 0
+                        && start + own.count() >= segment.count()) {
+                    for (var block : blocksByOffset(own).entrySet()) {
+                        long offset = start + block.getKey();
+                        if (offset < segment.count() && offset + block.getValue().span() > 0) {
+                            found.put(offset, block.getValue());
+                        }
+                    }
+                }
+                start += own.count();
+            }
+            return found;
+        }
+
         private List<BackupBlock> blocksWithin(long base, long count) {
             return blocksByTopicOffset().subMap(base, base + count).entrySet().stream()
                     .filter(block -> block.getKey() + block.getValue().span() <= base + count)

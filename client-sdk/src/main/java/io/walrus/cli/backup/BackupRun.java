@@ -361,7 +361,8 @@ final class BackupRun {
                 if (!blocks.isEmpty() && BackupBlock.spanOf(blocks) <= segment.count()) {
                     part.blocks().put(segment.number(), new ArrayList<>(blocks));
                 }
-            } else if (earlier(part).completeCopyOf(part, segment).isEmpty()) {
+            } else if (earlier(part).completeCopyOf(part, segment).isEmpty()
+                    && earlier(part).blocksAround(part, segment).isEmpty()) {
                 // Fails before anything is copied.
                 checkMayBeSkipped(part, segment);
             }

@@ -292,6 +292,9 @@ final class PartitionCopy {
                 for (BackupBlock block : earlier.completeCopyOf(part, segment)) {
                     stored(block).ifPresent(blocks::add);
                 }
+                if (blocks.isEmpty()) {
+                    blocks.addAll(cutOut(earlier, segment));
+                }
                 if (!blocks.isEmpty()
                         && BackupBlock.spanOf(blocks) == segment.count()
                         && (isSameHistory || endsAtSameTime(segment, blocks))) {
@@ -300,6 +303,41 @@ final class PartitionCopy {
                 }
             }
         }
+    }
+
+    /**
+     * Stores a segment's range of the earlier blocks. Returns none unless they have all its
+     * entries.
+     */
+    private List<BackupBlock> cutOut(Part earlier, Segment segment) throws IOException {
+        var blocks = new ArrayList<BackupBlock>();
+        for (var around : earlier.blocksAround(part, segment).entrySet()) {
+            Optional<List<Buffer>> dumped =
+                    store.find(around.getValue()).map(around.getValue()::decode);
+            if (dumped.isEmpty()) {
+                return List.of();
+            }
+            List<Buffer> own = within(segment, around.getKey(), dumped.get());
+            byte[] content = BackupBlock.encode(own);
+            BackupBlock block = BackupBlock.of(content, own);
+            store.add(block, content);
+            blocks.add(block);
+        }
+        return BackupBlock.entriesIn(blocks) == segment.entries() ? blocks : List.of();
+    }
+
+    private static List<Buffer> within(Segment segment, long firstOffset, List<Buffer> dumped) {
+        var kept = new ArrayList<Buffer>();
+        long offset = firstOffset;
+        for (Buffer entry : dumped) {
+            long end = offset + DumpedHoles.spanOf(entry);
+            long overlap = Math.min(end, segment.count()) - Math.max(offset, 0);
+            if (overlap > 0) {
+                kept.add(DumpedHoles.isHole(entry) ? DumpedHoles.of(overlap) : entry);
+            }
+            offset = end;
+        }
+        return kept;
     }
 
     private boolean endsAtSameTime(Segment segment, List<BackupBlock> blocks) throws IOException {

@@ -74,6 +74,16 @@ final class SnapshotChanges {
                 differing +=
                         BackupBlock.entriesIn(old.blocksOf(segment))
                                 - BackupBlock.entriesIn(now.sharedBlocks(old, segment));
+            } else if (!segment.isLost() && !segment.mayHaveLostKeys()) {
+                // The cluster divides a merged segment to confine a loss.
+                differing +=
+                        kept
+                                .subMap(segment.number(), segment.number() + segment.parts())
+                                .values()
+                                .stream()
+                                .filter(Segment::isLost)
+                                .mapToLong(Segment::entries)
+                                .sum();
             }
         }
         if (differing > 0) {
