@@ -19,8 +19,7 @@ public sealed interface LossCommand extends Command.OfBackups {
      * Each has a {@code "topic"}, {@code partition}, {@code segment}, {@code remaining_replicas},
      * {@code given_up} and, if it is sealed, {@code entries}. Its {@code holds} is {@code entries},
      * {@code kafka_offsets}, {@code cursors}, {@code transactions} or {@code group}, and the last
-     * comes with the name in {@code group}. An object with several merged segments has {@code
-     * may_be_readable}.
+     * comes with the name in {@code group}.
      */
     record Missing(String topics) implements LossCommand {
         public Missing {

@@ -16,8 +16,6 @@ public record MissingSegments(int count, List<Segment> segments, boolean usesTra
      *
      * @param holds the kind of data, such as {@code group} or {@code kafka_offsets}
      * @param entries empty if the segment was not sealed
-     * @param mayBeReadable whether it is one object with several merged segments, of which only
-     *     some may be damaged
      */
     public record Segment(
             String topic,
@@ -27,29 +25,5 @@ public record MissingSegments(int count, List<Segment> segments, boolean usesTra
             List<Integer> remainingReplicas,
             boolean isGivenUp,
             Optional<String> group,
-            OptionalLong entries,
-            @ReportJson.OmitEmpty boolean mayBeReadable) {
-
-        /** Describes a segment that is not such an object. */
-        public Segment(
-                String topic,
-                int partition,
-                String holds,
-                int segment,
-                List<Integer> remainingReplicas,
-                boolean isGivenUp,
-                Optional<String> group,
-                OptionalLong entries) {
-            this(
-                    topic,
-                    partition,
-                    holds,
-                    segment,
-                    remainingReplicas,
-                    isGivenUp,
-                    group,
-                    entries,
-                    false);
-        }
-    }
+            OptionalLong entries) {}
 }

@@ -9,7 +9,8 @@ import java.util.Optional;
  * objects with the entries, which are its <em>pieces</em>, stay as they are.
  *
  * <p>The new segments are {@linkplain Compacted#isMergeOnly merged} ones, and take the partition's
- * next generation. Both commands are therefore refused during a pass of compaction.
+ * next generation. Folding and unfolding a manifest are therefore refused during a pass of
+ * compaction.
  */
 public sealed interface FoldCommand extends MetadataCommand {
     /** Returns the folded segment, which has the number of its first piece. */
@@ -75,6 +76,7 @@ public sealed interface FoldCommand extends MetadataCommand {
                             ? segment.remote().isEmpty()
                             : segment.isOffloaded()
                                     && segment.isUploaded()
+                                    && !segment.remote().orElseThrow().isSlice()
                                     && !segment.remote().orElseThrow().isAttached());
         }
 
@@ -110,12 +112,25 @@ public sealed interface FoldCommand extends MetadataCommand {
     /**
      * Replaces a folded segment that is marked as missing with an intact one for each piece, so
      * that readers can mark only the bad pieces. Like the return of a replica, this ends a loss.
+     *
+     * <p>A missing segment that was merged before its upload is replaced with {@linkplain
+     * RemoteCopy#isSlice slices} of its object instead. Only the damaged ones stay missing or given
+     * up. That ends a running pass of compaction.
      */
     record Unfold(SegmentId segment, String key, List<Output> outputs) implements FoldCommand {
         public Unfold {
             Objects.requireNonNull(segment, "segment");
             Objects.requireNonNull(key, "key");
             outputs = List.copyOf(outputs);
+        }
+
+        @Override
+        public int featureLevel() {
+            return hasSlices() ? FeatureLevel.OWNERSHIP : FeatureLevel.SAFEGUARDS;
+        }
+
+        boolean hasSlices() {
+            return outputs.stream().anyMatch(output -> output.copy().isSlice());
         }
     }
 

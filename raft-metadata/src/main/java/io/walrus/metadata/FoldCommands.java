@@ -28,6 +28,11 @@ final class FoldCommands {
         if (command instanceof Fold && folded.isPresent()) {
             return Commands.unchanged(state);
         }
+        if (command instanceof Unfold division && division.hasSlices()) {
+            return folded.filter(FoldCommands::isDivisible)
+                    .map(one -> divide(state, topic, one, division.outputs()))
+                    .orElseGet(() -> wrongState(state, "a missing copy " + command.key(), "none"));
+        }
         if (passesOf(topic).isRunning()) {
             return wrongState(state, "no running pass", "pass " + passesOf(topic).generation());
         }
@@ -157,6 +162,47 @@ final class FoldCommands {
                                 == folded.records()
                 ? replace(state, topic, List.of(folded), segments)
                 : otherPieces(state, folded);
+    }
+
+    private static boolean isDivisible(SegmentMetadata segment) {
+        return segment.isOffloaded()
+                && !segment.isUploaded()
+                && segment.generation() > 0
+                && !segment.remote().orElseThrow().isManifest();
+    }
+
+    /** The records need not add up, because those of a damaged slice are an upper bound. */
+    private static Transition divide(
+            ClusterMetadata state,
+            TopicMetadata topic,
+            SegmentMetadata merged,
+            List<Output> outputs) {
+        List<Integer> numbers = merged.parts().stream().map(Compacted.Part::number).toList();
+        var slices = new ArrayList<SegmentMetadata>();
+        int from = 0;
+        for (int at = 0; at < outputs.size(); at++) {
+            int end =
+                    at + 1 < outputs.size()
+                            ? numbers.indexOf(outputs.get(at + 1).number())
+                            : numbers.size();
+            if (end <= from || !isSliceOf(merged, from, end, outputs.get(at))) {
+                return otherPieces(state, merged);
+            }
+            slices.add(merged.slice(from, end, passesOf(topic).generation() + 1, outputs.get(at)));
+            from = end;
+        }
+        return replace(state, topic, List.of(merged), slices);
+    }
+
+    private static boolean isSliceOf(SegmentMetadata merged, int from, int end, Output output) {
+        long start = merged.parts().get(from).start();
+        long count = merged.endOfPart(end - 1) - start;
+        String key = merged.remote().orElseThrow().sliceKey(start, merged.count().orElseThrow());
+        return (from > 0 || output.number() == merged.number())
+                && count > 0
+                && count == output.size().entries()
+                && fits(output.copy(), count)
+                && output.copy().key().equals(key);
     }
 
     /**

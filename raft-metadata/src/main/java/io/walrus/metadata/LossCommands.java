@@ -47,7 +47,7 @@ final class LossCommands {
         if (segment == null || !segment.isLost(state) || segment.loss() == Loss.SKIPPED) {
             return topic;
         }
-        if (segment.remote().filter(RemoteCopy::awaitsUnfolding).isPresent()) {
+        if (segment.awaitsDivision(state)) {
             return topic;
         }
         if (!segment.holders(state).isEmpty()) {

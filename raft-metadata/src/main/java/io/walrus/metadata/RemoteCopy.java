@@ -2,14 +2,16 @@ package io.walrus.metadata;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * A sealed segment's copy in the cluster's object store.
  *
  * @param key the object's key below the store's location, or {@code LOCATION#KEY} if it is
- *     {@linkplain #isAttached attached}
+ *     {@linkplain #isAttached attached}. The key of a {@linkplain #isSlice slice} has a suffix
  * @param isManifest whether the object only lists the objects of segments that were folded into one
- * @param bytes the size of the object, or of all that a manifest lists
+ * @param bytes the size of the object or the slice, or of all that a manifest lists
  * @param tailBytes the length of the summary and the index at the end of the object, or of the
  *     whole manifest
  * @param records the number of entries without markers and aborted records
@@ -17,7 +19,8 @@ import java.util.Objects;
  * @param aborted the aborted transactions that have no marker in the object. Folding copies them
  *     here from the {@link TransactionCheckpoint}, which then forgets them
  * @param isMissing whether a working store was found to lack the object, or to have damaged it
- * @param isManifestLost whether that applies to a manifest itself, and not just to a piece
+ * @param isManifestLost whether that applies to a manifest itself, and not just to a piece. For the
+ *     object of a merged segment, it means that a check has found no intact original segment
  */
 public record RemoteCopy(
         String key,
@@ -31,6 +34,9 @@ public record RemoteCopy(
         boolean isManifestLost) {
     /** Separates the location of an attached object from its key. No such location contains it. */
     public static final String LOCATION_END = "#";
+
+    /** Ends a slice's key with its first offset, and the object's count of offsets and size. */
+    private static final Pattern SLICE = Pattern.compile("@(\\d{1,18})-(\\d{1,18})-(\\d{1,18})$");
 
     public RemoteCopy {
         Objects.requireNonNull(key, "key");
@@ -111,12 +117,68 @@ public record RemoteCopy(
                 false);
     }
 
+    /**
+     * Returns whether the segment has only a range of the object's offsets, because a merged
+     * segment was divided around its damage. Slices are never folded, and the object expires with
+     * the last of them. They require {@link FeatureLevel#OWNERSHIP}.
+     */
+    public boolean isSlice() {
+        return key.indexOf('@') >= 0 && SLICE.matcher(key).find();
+    }
+
+    /** Returns the offset in the object at which the segment starts. */
+    public long sliceStart() {
+        return inSliceKey(1, 0);
+    }
+
+    /** Returns the number of offsets in the whole object, given that of this copy's segment. */
+    public long objectCount(long count) {
+        return inSliceKey(2, count);
+    }
+
+    /**
+     * Returns the key of the slice from an offset of this copy's segment, given that segment's
+     * count.
+     */
+    public String sliceKey(long offset, long count) {
+        RemoteCopy whole = object();
+        return whole.key
+                + "@"
+                + (sliceStart() + offset)
+                + "-"
+                + objectCount(count)
+                + "-"
+                + whole.bytes;
+    }
+
+    /** Returns this copy with the key and the size of the whole object. */
+    public RemoteCopy object() {
+        if (!isSlice()) {
+            return this;
+        }
+        return new RemoteCopy(
+                key.substring(0, key.lastIndexOf('@')),
+                isManifest,
+                inSliceKey(3, bytes),
+                tailBytes,
+                records,
+                timestampMillisMax,
+                aborted,
+                isMissing,
+                isManifestLost);
+    }
+
+    private long inSliceKey(int group, long ifWhole) {
+        Matcher suffix = SLICE.matcher(key);
+        return suffix.find() ? Long.parseLong(suffix.group(group)) : ifWhole;
+    }
+
     RemoteCopy withMissing(boolean missing) {
         return with(missing, missing && isManifestLost);
     }
 
-    RemoteCopy withManifestLost() {
-        return with(true, isManifest);
+    RemoteCopy withLossConfirmed(boolean awaitsDivision) {
+        return with(true, isManifest || isManifestLost || awaitsDivision);
     }
 
     private RemoteCopy with(boolean missing, boolean manifestLost) {

@@ -314,6 +314,27 @@ public record SegmentMetadata(
                 });
     }
 
+    /** Returns the offsets of the parts {@code [from, end)} as a merged segment of their own. */
+    SegmentMetadata slice(int from, int end, long generation, FoldCommand.Output output) {
+        long start = parts().get(from).start();
+        List<Compacted.Part> own =
+                parts().subList(from, end).stream()
+                        .map(part -> new Compacted.Part(part.number(), part.start() - start))
+                        .toList();
+        long records = output.copy().records();
+        var merged = new Compacted(generation, records, records, own, isMergeOnly());
+        return edited(
+                draft -> {
+                    draft.number = output.number();
+                    draft.baseOffset = OptionalLong.of(baseOffset.orElseThrow() + start);
+                    draft.count = OptionalLong.of(output.size().entries());
+                    draft.size = Optional.of(output.size());
+                    draft.compacted = Optional.of(merged);
+                    draft.remote = Optional.of(output.copy());
+                    draft.loss = isGivenUp() && !output.copy().isMissing() ? Loss.NONE : loss;
+                });
+    }
+
     /** Returns the segment's parts. One that is not compacted is its own only part. */
     public List<Compacted.Part> parts() {
         return compacted.isPresent()
@@ -391,6 +412,21 @@ public record SegmentMetadata(
     /** Returns whether the segment is kept only in the object store, and needs no replicas. */
     public boolean isOffloaded() {
         return remote.isPresent() && isAt(NOWHERE.node(), NOWHERE.storeId());
+    }
+
+    /**
+     * Returns whether the segment's copy is marked as missing, but some of its original segments
+     * may be intact. It must not be skipped or given up until a node has {@linkplain
+     * FoldCommand.Unfold separated} those.
+     */
+    public boolean awaitsDivision(ClusterMetadata view) {
+        if (!isOffloaded() || isUploaded() || remote.orElseThrow().isManifestLost()) {
+            return false;
+        }
+        return remote.orElseThrow().isManifest()
+                || (view.featureLevel() >= FeatureLevel.OWNERSHIP
+                        && parts().size() > 1
+                        && !isGivenUp());
     }
 
     /** Returns whether more than one store receives or holds the entries. */

@@ -121,12 +121,13 @@ public record Tiering(
         return keysWith(topics).findAny().isEmpty();
     }
 
-    /** Returns the copies of all segments of these partitions, except for attached ones. */
+    /** Returns the objects of all segments of these partitions, except for attached ones. */
     public static Stream<RemoteCopy> copiesOf(Collection<TopicMetadata> topics) {
         return topics.stream()
                 .flatMap(topic -> topic.segments().stream())
                 .flatMap(segment -> segment.remote().stream())
-                .filter(copy -> !copy.isAttached());
+                .filter(copy -> !copy.isAttached())
+                .map(RemoteCopy::object);
     }
 
     /** Returns the state for a recovered cluster, which can publish none of the running uploads. */

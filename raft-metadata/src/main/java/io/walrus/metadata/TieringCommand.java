@@ -117,7 +117,9 @@ public sealed interface TieringCommand extends MetadataCommand {
     record MarkCopy(SegmentId segment, String key, boolean isMissing) implements OfCopy {}
 
     /**
-     * Records that a manifest itself is missing or damaged, so that its segment may be given up.
+     * Records that a manifest itself is missing or damaged, or that nothing can be kept of a
+     * segment that {@linkplain SegmentMetadata#awaitsDivision awaits its division}. The segment may
+     * then be given up.
      */
     record MarkManifestLost(SegmentId segment, String key) implements OfCopy {}
 

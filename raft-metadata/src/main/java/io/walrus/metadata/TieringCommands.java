@@ -155,7 +155,8 @@ final class TieringCommands {
         }
         RemoteCopy copy = segment.remote().orElseThrow();
         if (command instanceof TieringCommand.MarkManifestLost) {
-            return replace(state, command.segment(), segment.withRemote(copy.withManifestLost()));
+            RemoteCopy lost = copy.withLossConfirmed(segment.awaitsDivision(state));
+            return replace(state, command.segment(), segment.withRemote(lost));
         }
         if (command instanceof TieringCommand.MarkCopy mark) {
             SegmentMetadata marked = segment.withRemote(copy.withMissing(mark.isMissing()));

@@ -124,11 +124,7 @@ final class ClusterAcceptLossCommand extends ServerCommand implements Runnable {
     private static String consequence(MissingSegments.Segment segment) {
         long entries = segment.entries().orElse(0);
         if (entries > 0) {
-            String advice =
-                    segment.mayBeReadable()
-                            ? "; its object holds several merged segments, so read it first: if only a part is damaged, the error names a trim that keeps the later entries"
-                            : "";
-            return "readers skip its " + EntryWriter.counted(entries) + advice;
+            return "readers skip its " + EntryWriter.counted(entries);
         }
         List<String> remaining = segment.remainingReplicas().stream().map(String::valueOf).toList();
         String end =

@@ -71,15 +71,6 @@ final class AcceptLossCommandTest extends CliAtServer {
     }
 
     @Test
-    void warnsThatAMergedObjectMayHaveIntactEntries() {
-        useServer(
-                request -> new Reply.Json(MISSING.replace(":40", ":40,\"may_be_readable\":true")));
-
-        assertThat(run("cluster", "accept-loss", "--dry-run").out())
-                .contains("40 entries; its object holds several merged segments");
-    }
-
-    @Test
     void terminalAsksFirst() {
         useServer(request -> new Reply.Json(MISSING));
 

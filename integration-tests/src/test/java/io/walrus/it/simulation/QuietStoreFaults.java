@@ -82,7 +82,8 @@ final class QuietStoreFaults {
                                 .filter(SegmentMetadata::isOffloaded)
                                 .flatMap(segment -> segment.remote().stream())
                                 .toList());
-        String key = copy.isManifest() ? time.oneOf(checks.piecesOf(copy.key())) : copy.key();
+        String key =
+                copy.isManifest() ? time.oneOf(checks.piecesOf(copy.key())) : copy.object().key();
         checks.store.lose(key);
         // A pass that is already running may have passed the object.
         awaitScrub();

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** What readers, writers and groups see of a segment that is missing, given up, or back. */
 final class ScriptedLossTest {
     private static final String TOPIC = Script.TOPIC;
-    private static final String GROUP = "workers";
+    static final String GROUP = "workers";
 
     private final Timeline time = new Timeline(1, Optional.empty());
 
@@ -439,7 +439,7 @@ final class ScriptedLossTest {
                 : List.of();
     }
 
-    private static List<String> takeAll(Script script) {
+    static List<String> takeAll(Script script) {
         List<String> all = new ArrayList<>();
         for (List<String> some = take(script); !some.isEmpty(); some = take(script)) {
             all.addAll(some);
@@ -447,7 +447,7 @@ final class ScriptedLossTest {
         return all;
     }
 
-    private static List<String> getAll(Script script) {
+    static List<String> getAll(Script script) {
         List<String> all = new ArrayList<>();
         while (script.clients.insist(new Command.Get(TOPIC)) instanceof Reply.OkPayload entry) {
             all.add(entry.payload().toString());

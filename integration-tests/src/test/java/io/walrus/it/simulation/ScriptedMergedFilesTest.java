@@ -20,7 +20,6 @@ import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
-import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.wal.Backend;
@@ -180,9 +179,7 @@ final class ScriptedMergedFilesTest {
                 2,
                 script -> {
                     Machine only = script.cluster.machine(1);
-                    assertThat(node(only).health().verdict().toString()).contains("names a trim");
-                    assertThat(script.clients.insist(new LossCommand.Missing(TOPIC)).toString())
-                            .contains("\"may_be_readable\":true");
+
                     assertThat(read(script, 1)).isNotInstanceOf(Reply.Err.class);
                     assertThat(read(script, 2).toString()).contains("a trim to offset:2 ");
                     assertThat(read(script, 3)).isNotInstanceOf(Reply.Err.class);

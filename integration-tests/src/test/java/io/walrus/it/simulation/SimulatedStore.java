@@ -98,7 +98,11 @@ final class SimulatedStore {
 
     void flipBit(String key, int position) {
         time.note("FAULT: the object %s is changed at byte %d".formatted(key, position));
-        byte[] changed = stored(key).orElseThrow().clone();
+        byte[] changed =
+                damage.getOrDefault(key, Optional.empty())
+                        .or(() -> stored(key))
+                        .orElseThrow()
+                        .clone();
         changed[position] ^= 4;
         everDamaged.add(key);
         damage.put(key, Optional.of(changed));

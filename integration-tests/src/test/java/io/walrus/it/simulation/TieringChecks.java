@@ -114,7 +114,7 @@ final class TieringChecks {
      * Any node may drop the replicas once a copy is published, so it must be whole from then on.
      */
     private void check(SegmentMetadata segment, RemoteCopy copy) {
-        if (copy.isAttached() || !begun.contains(copy.key())) {
+        if (copy.isAttached() || !begun.contains(copy.object().key())) {
             // The cluster that has written it may delete it at any time.
             return;
         }
@@ -276,7 +276,7 @@ final class TieringChecks {
 
     Stream<String> keysOf(RemoteCopy copy) {
         return Stream.concat(
-                Stream.of(copy.key()),
+                Stream.of(copy.object().key()),
                 copy.isManifest() ? piecesOf(copy.key()).stream() : Stream.empty());
     }
 

@@ -9,7 +9,6 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
-import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicKind;
@@ -18,7 +17,6 @@ import io.walrus.node.assembly.maintenance.AbandonedSegments;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
-import io.walrus.node.storage.packed.ObjectSalvage;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.LossCommand;
@@ -50,10 +48,6 @@ public final class Losses implements VerbTable.Feature {
         MetadataCommand giveUp(boolean isSkipped) {
             return new GiveUpSegment(
                     new SegmentId(topic.name(), segment.number()), topic.id(), isSkipped);
-        }
-
-        boolean awaitsUnfolding() {
-            return segment.remote().filter(RemoteCopy::awaitsUnfolding).isPresent();
         }
 
         Optional<MetadataCommand> emptySeal(ClusterMetadata view) {
@@ -163,7 +157,7 @@ public final class Losses implements VerbTable.Feature {
     private static Stream<Lost> lostAmong(ClusterMetadata view, Stream<TopicMetadata> topics) {
         return topics.flatMap(topic -> topic.segments().stream().map(one -> new Lost(topic, one)))
                 .filter(lost -> lost.segment().isLost(view))
-                .filter(lost -> !lost.awaitsUnfolding())
+                .filter(lost -> !lost.segment().awaitsDivision(view))
                 .filter(lost -> lost.segment().loss() != Loss.SKIPPED);
     }
 
@@ -259,7 +253,6 @@ public final class Losses implements VerbTable.Feature {
                 segment.holders(view),
                 segment.isGivenUp(),
                 group.map(GroupTopic::group),
-                segment.count(),
-                ObjectSalvage.appliesTo(segment));
+                segment.count());
     }
 }

@@ -5,6 +5,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.node.storage.remote.AttachedStores;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.node.storage.remote.PartitionCatalog.Row;
@@ -83,6 +84,7 @@ public final class AttachRun {
         try {
             partitions.stream()
                     .flatMap(PartitionCatalog::copies)
+                    .map(RemoteCopy::object)
                     .forEach(
                             copy ->
                                     samples.put(

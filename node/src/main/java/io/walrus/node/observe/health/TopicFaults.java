@@ -1,6 +1,7 @@
 package io.walrus.node.observe.health;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
@@ -81,22 +82,31 @@ public final class TopicFaults {
                 faultsOf(topic, view, nodes).getOrDefault(code, topic.lastSegment());
         String detail =
                 "segment %d of %s%s"
-                        .formatted(segment.number(), ClientTopics.nameOf(topic), placeOf(segment));
+                        .formatted(
+                                segment.number(),
+                                ClientTopics.nameOf(topic),
+                                placeOf(segment, view));
         return new HealthReason(code, 0, names.size(), topic.name(), detail);
     }
 
-    private static String placeOf(SegmentMetadata segment) {
+    private static String placeOf(SegmentMetadata segment, ClusterMetadata view) {
         if (segment.isGivenUp()) {
             return "";
         }
-        String advice =
-                ObjectSalvage.appliesTo(segment)
-                        ? ". It holds several merged segments, so read them before you accept the loss: if only a part is damaged, the error names a trim that keeps the rest"
-                        : "";
+        String advice = "";
+        if (segment.awaitsDivision(view)) {
+            advice =
+                    ". Its loss can be accepted once the nodes have checked which of its parts are intact";
+        } else if (ObjectSalvage.appliesTo(segment)
+                && view.featureLevel() < FeatureLevel.OWNERSHIP) {
+            advice =
+                    ". It holds several merged segments, so run 'walrus cluster upgrade' before you accept the loss, to keep the intact ones";
+        }
         return segment.isOffloaded()
                 ? ", whose object %s is missing or damaged; put it back into the object store if you have a copy%s"
                         .formatted(
-                                RemoteCopy.withoutLocation(segment.remote().orElseThrow().key()),
+                                RemoteCopy.withoutLocation(
+                                        segment.remote().orElseThrow().object().key()),
                                 advice)
                 : ", on nodes " + segment.replicas();
     }

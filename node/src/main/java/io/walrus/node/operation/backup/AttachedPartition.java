@@ -44,7 +44,7 @@ final class AttachedPartition {
         if (TopicSettings.isCompacted(topic.settings())) {
             throw new IllegalArgumentException("a compacted topic cannot have objects");
         }
-        catalog.copies().forEach(copy -> AttachedStores.check(copy.key()));
+        catalog.copies().forEach(copy -> AttachedStores.check(copy.object().key()));
         var segments = new ArrayList<SegmentMetadata>();
         catalog.rows().forEach(row -> segments.add(sealed(row)));
         SegmentMetadata last = segments.isEmpty() ? null : segments.get(segments.size() - 1);

@@ -8,7 +8,6 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.PendingRestore;
-import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
@@ -177,7 +176,7 @@ public final class BackupReads {
                 .thenCompose(
                         cursor ->
                                 cut(topic, isExtended)
-                                        .thenApply(BackupReads::requireUnfolded)
+                                        .thenApply(this::requireUnfolded)
                                         .thenApply(
                                                 cut ->
                                                         PartitionSnapshot.write(
@@ -221,12 +220,12 @@ public final class BackupReads {
     }
 
     /** A snapshot would list the intact pieces as lost too. */
-    private static Cut requireUnfolded(Cut cut) {
+    private Cut requireUnfolded(Cut cut) {
         TopicMetadata topic = cut.topic();
         for (SegmentMetadata segment : topic.segments()) {
-            if (segment.remote().filter(RemoteCopy::awaitsUnfolding).isPresent()) {
+            if (segment.awaitsDivision(metadata.view())) {
                 throw new RefusedException(
-                        ReadErrors.lost(new SegmentId(topic.name(), segment.number()), segment));
+                        ReadErrors.unfolding(new SegmentId(topic.name(), segment.number())));
             }
         }
         return cut;

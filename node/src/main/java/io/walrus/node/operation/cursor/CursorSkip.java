@@ -6,7 +6,6 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
-import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentPart;
@@ -114,7 +113,7 @@ public final class CursorSkip {
         while (topic.partFrom(next.segment())
                 .map(SegmentPart::segment)
                 .filter(one -> one.isLost(view))
-                .filter(one -> one.remote().filter(RemoteCopy::awaitsUnfolding).isEmpty())
+                .filter(one -> !one.awaitsDivision(view))
                 .isPresent()) {
             next = TopicReads.skipSealedEnds(topic, new CursorPosition(next.segment() + 1, 0));
         }

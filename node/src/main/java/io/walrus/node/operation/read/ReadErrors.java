@@ -45,14 +45,7 @@ public final class ReadErrors {
         if (known.isOffloaded()) {
             RemoteCopy copy = known.remote().orElseThrow();
             if (copy.awaitsUnfolding()) {
-                // Unfolding needs the store, so the node must leave the retry to the client.
-                return new Reply.Err(
-                        Reason.STORE_UNAVAILABLE.code(),
-                        "segment %d of %s is being unfolded, because a part of it in %s; try again"
-                                .formatted(
-                                        segment.number(),
-                                        segment.topic(),
-                                        ColdReadException.UNAVAILABLE));
+                return unfolding(segment);
             }
             return new Reply.Err(
                     ErrorCode.GONE,
@@ -60,7 +53,7 @@ public final class ReadErrors {
                             .formatted(
                                     segment.number(),
                                     segment.topic(),
-                                    RemoteCopy.withoutLocation(copy.key()),
+                                    RemoteCopy.withoutLocation(copy.object().key()),
                                     acceptLoss(segment.topic())));
         }
         String where =
@@ -79,17 +72,37 @@ public final class ReadErrors {
                                 acceptLoss(segment.topic())));
     }
 
+    /**
+     * The retryable error for a segment whose intact parts are being separated from the bad ones.
+     */
+    public static Reply.Err unfolding(SegmentId segment) {
+        // Unfolding needs the store, so the node must leave the retry to the client.
+        return new Reply.Err(
+                Reason.STORE_UNAVAILABLE.code(),
+                "segment %d of %s is being unfolded, because a part of it in %s; try again"
+                        .formatted(
+                                segment.number(), segment.topic(), ColdReadException.UNAVAILABLE));
+    }
+
     /** Explains why a read of a merged segment has failed, whose object is marked as missing. */
     static Throwable ofSalvage(SegmentId segment, SegmentMetadata known, Throwable failure) {
         Throwable cause = Failures.causeOf(failure);
         if (cause instanceof DamagedBlockException damage) {
+            RemoteCopy copy = known.remote().orElseThrow();
+            String giveUp =
+                    copy.isSlice()
+                            ? "give that part up with " + acceptLoss(segment.topic()) + ", "
+                            : "";
             String message =
-                    "segment %d of %s is kept only in the object store, where a part of %s is damaged. Bring that object back, or use 'walrus topic trim': a trim to offset:%d removes this damage and keeps the later entries"
+                    "segment %d of %s is kept only in the object store, where a part of %s is damaged. Bring that object back, %sor use 'walrus topic trim': a trim to offset:%d removes this damage and keeps the later entries"
                             .formatted(
                                     segment.number(),
                                     segment.topic(),
-                                    RemoteCopy.withoutLocation(known.remote().orElseThrow().key()),
-                                    known.baseOffset().orElseThrow() + damage.endOffset());
+                                    RemoteCopy.withoutLocation(copy.object().key()),
+                                    giveUp,
+                                    known.baseOffset().orElseThrow()
+                                            - copy.sliceStart()
+                                            + damage.endOffset());
             return new RefusedException(ErrorCode.GONE, message);
         }
         return cause instanceof SegmentStateException

@@ -113,7 +113,7 @@ final class ExpiredPieces {
     /** Removes the keys that a segment needs, or fails if they are unknown. */
     private CompletionStage<Void> spare(SegmentMetadata row, Set<String> keys) {
         RemoteCopy copy = row.remote().orElseThrow();
-        keys.remove(copy.key());
+        keys.remove(copy.object().key());
         if (!copy.isManifest()) {
             return CompletableFuture.completedStage(null);
         }

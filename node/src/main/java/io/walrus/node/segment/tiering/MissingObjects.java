@@ -1,6 +1,7 @@
 package io.walrus.node.segment.tiering;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FoldCommand;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
@@ -18,9 +19,9 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Checks the objects that are marked as missing again, and records those that are back or whose
- * damage was trimmed, even if their segments were given up. It also records when a manifest itself
- * is bad, which lets an operator give up its segment. A partition's leader does this, one object at
- * a time.
+ * damage was trimmed, even if their segments were given up. It divides a merged segment around its
+ * damage, and records when a manifest or such a segment is bad as a whole, which lets an operator
+ * give it up. A partition's leader does this, one object at a time.
  *
  * <p>Any thread may call; nothing blocks. Only the rounds use {@link #checks}.
  */
@@ -31,7 +32,12 @@ final class MissingObjects {
     /** Each check of a damaged object reads all of it. */
     private static final long PAUSE_MILLIS_MAX = 600_000;
 
-    private record Check(SegmentMetadata row, long dueMillis, long pauseMillis, long damagedEnd) {}
+    private record Check(
+            SegmentMetadata row,
+            int featureLevel,
+            long dueMillis,
+            long pauseMillis,
+            long damagedEnd) {}
 
     private final TieringNode node;
     private final Transfers transfers;
@@ -96,15 +102,17 @@ final class MissingObjects {
     private Check postponed(Check check, long damagedEnd) {
         return new Check(
                 check.row(),
+                check.featureLevel(),
                 node.monotonicMillis() + check.pauseMillis(),
                 retry.after(check.pauseMillis()),
                 damagedEnd);
     }
 
-    /** A segment that has changed, or whose damage was trimmed, is due at once. */
+    /** A segment is due at once after a change, an upgrade, or a trim past its damage. */
     private Map<String, Check> refresh(String partition) {
         Map<String, Check> known = checks.getOrDefault(partition, Map.of());
         var pending = new HashMap<String, Check>();
+        int level = node.view().featureLevel();
         for (SegmentMetadata row : missingIn(node.view(), partition)) {
             String key = row.remote().orElseThrow().key();
             Check check = known.get(key);
@@ -112,10 +120,12 @@ final class MissingObjects {
                     key,
                     check != null
                                     && check.row().equals(row)
+                                    && check.featureLevel() == level
                                     && node.trimmedOffsets(partition, row, 0) < check.damagedEnd()
                             ? check
                             : new Check(
                                     row,
+                                    level,
                                     node.monotonicMillis(),
                                     PAUSE_MILLIS_MIN,
                                     ObjectSalvage.UNREADABLE));
@@ -134,12 +144,48 @@ final class MissingObjects {
         }
         return transfers
                 .damagedEnd(row, copy, row.count().orElseThrow(), true)
-                .thenCompose(
-                        end ->
-                                end <= node.trimmedOffsets(id.topic(), row, 0)
-                                        ? record(id, copy, true)
-                                                .thenApply(done -> ObjectSalvage.UNREADABLE)
-                                        : CompletableFuture.completedStage(end));
+                .thenCompose(end -> afterReading(id, row, end));
+    }
+
+    private CompletionStage<Long> afterReading(SegmentId id, SegmentMetadata row, long damagedEnd) {
+        RemoteCopy copy = row.remote().orElseThrow();
+        if (damagedEnd == ObjectSalvage.UNREADABLE) {
+            return confirmLoss(id, row).thenApply(done -> damagedEnd);
+        }
+        if (damagedEnd > node.trimmedOffsets(id.topic(), row, 0)) {
+            return divide(id, row).thenApply(done -> damagedEnd);
+        }
+        // The records and times of a damaged slice were estimates, so they are measured now.
+        return (copy.isSlice() && damagedEnd == 0 ? divide(id, row) : record(id, copy, true))
+                .thenApply(done -> ObjectSalvage.UNREADABLE);
+    }
+
+    private CompletionStage<Void> divide(SegmentId id, SegmentMetadata row) {
+        return transfers.slicesOf(row).thenCompose(slices -> replace(id, row, slices));
+    }
+
+    private CompletionStage<Void> replace(
+            SegmentId id, SegmentMetadata row, List<FoldCommand.Output> slices) {
+        RemoteCopy copy = row.remote().orElseThrow();
+        if (slices.stream().allMatch(slice -> slice.copy().isMissing())) {
+            return confirmLoss(id, row);
+        }
+        if (slices.size() == 1 && !copy.isSlice()) {
+            return record(id, copy, true);
+        }
+        LOG.log(
+                System.Logger.Level.INFO,
+                "Found intact segments of {0} in the object {1}",
+                id.topic(),
+                copy.object().key());
+        return node.apply(new FoldCommand.Unfold(id, copy.key(), slices));
+    }
+
+    private CompletionStage<Void> confirmLoss(SegmentId id, SegmentMetadata row) {
+        return row.awaitsDivision(node.view())
+                ? node.apply(
+                        new TieringCommand.MarkManifestLost(id, row.remote().orElseThrow().key()))
+                : CompletableFuture.completedStage(null);
     }
 
     /**

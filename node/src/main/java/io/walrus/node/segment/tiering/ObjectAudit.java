@@ -109,7 +109,7 @@ final class ObjectAudit {
         RemoteCopy object = piece.copy();
         boolean readsAll = pass.readsInFull(object);
         long readBytes = readsAll ? object.bytes() : 0;
-        return (readsAll ? CompletableFuture.completedStage(false) : isListed(object))
+        return (readsAll ? CompletableFuture.completedStage(false) : isListed(object.object()))
                 .thenCompose(isListed -> readUnless(isListed, target, piece, readsAll))
                 // A single mismatch may be a fault of the network.
                 .thenCompose(isIntact -> readUnless(isIntact, target, piece, readsAll))
@@ -165,7 +165,7 @@ final class ObjectAudit {
     }
 
     private ObjectPass afterDamage(ObjectPass pass, Target target, long readBytes) {
-        String object = "%s (%s)".formatted(target.copy().key(), target);
+        String object = "%s (%s)".formatted(target.copy().object().key(), target);
         return after(pass.checked(readBytes, Optional.of(object)), target);
     }
 

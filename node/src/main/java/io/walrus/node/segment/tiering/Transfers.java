@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.FoldCommand;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
@@ -23,6 +24,7 @@ import io.walrus.node.task.Stages;
 import io.walrus.node.task.Throttle;
 import io.walrus.node.task.TimeSlice;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -83,6 +85,9 @@ final class Transfers {
      */
     CompletionStage<Long> damagedEnd(
             SegmentMetadata row, RemoteCopy object, long count, boolean readsAll) {
+        if (object.isSlice()) {
+            return salvage(row, object, count);
+        }
         return isIntact(object, count, readsAll)
                 .thenCompose(
                         isIntact ->
@@ -98,16 +103,26 @@ final class Transfers {
                 || node.view().featureLevel() < FeatureLevel.OWNERSHIP) {
             return CompletableFuture.completedStage(ObjectSalvage.UNREADABLE);
         }
-        var slice = new TimeSlice(node.scheduler());
         return node.readOr(
                 ObjectSalvage.UNREADABLE,
-                objects ->
-                        new ObjectSalvage(
-                                        (at, length) -> objects.read(object.key(), at, length),
-                                        object,
-                                        count,
-                                        slice)
-                                .damagedEnd());
+                objects -> salvageOf(objects, object, count).damagedEnd());
+    }
+
+    /** As {@link ObjectSalvage#slicesOf}. Fails during an outage. */
+    CompletionStage<List<FoldCommand.Output>> slicesOf(SegmentMetadata row) {
+        RemoteCopy copy = row.remote().orElseThrow();
+        return node.readOr(
+                List.of(),
+                objects -> salvageOf(objects, copy, row.count().orElseThrow()).slicesOf(row));
+    }
+
+    private ObjectSalvage salvageOf(ObjectStore objects, RemoteCopy copy, long count) {
+        String key = copy.object().key();
+        return new ObjectSalvage(
+                (at, length) -> objects.read(key, at, length),
+                copy,
+                count,
+                new TimeSlice(node.scheduler()));
     }
 
     void stop() {

@@ -4,6 +4,7 @@ import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.task.TimeSlice;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
 /**
  * The summary and the index of a segment whose blocks are concatenated in one object. Blocks of
@@ -62,6 +63,19 @@ public final class ObjectLayout {
     /** The block in which a read from an offset starts, or the block count at the end. */
     public int blockOf(long offset) {
         return offset < footer.count() ? index.blockOf(offset) : blockCount();
+    }
+
+    /** The numbers of the blocks that may have entries in {@code [start, end)}. */
+    int[] blocksBetween(long start, long end) {
+        return IntStream.range(blockOf(start), index.rowsBefore(end)).toArray();
+    }
+
+    PackedIndex.Row rowOf(int block) {
+        return index.rows().get(block);
+    }
+
+    long startOf(int block) {
+        return rowOf(block).firstOffset();
     }
 
     /** The offset at which the next block starts, or else the segment's count. */

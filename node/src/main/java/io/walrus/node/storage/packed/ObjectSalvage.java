@@ -1,5 +1,6 @@
 package io.walrus.node.storage.packed;
 
+import io.walrus.metadata.FoldCommand;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.storage.engine.StorageFailures;
@@ -8,6 +9,7 @@ import io.walrus.wal.WalException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -34,6 +36,11 @@ public final class ObjectSalvage {
     private final ObjectTail.Source source;
     private final RemoteCopy copy;
     private final long count;
+
+    /** The segment has the object's offsets {@code [startOffset, endOffset)}. */
+    private final long startOffset;
+
+    private final long endOffset;
     private final TimeSlice slice;
     private final long tailPosition;
     private byte[] window = {};
@@ -44,17 +51,19 @@ public final class ObjectSalvage {
      */
     public ObjectSalvage(ObjectTail.Source source, RemoteCopy copy, long count, TimeSlice slice) {
         this.source = source;
-        this.copy = copy;
-        this.count = count;
+        this.copy = copy.object();
+        this.count = copy.objectCount(count);
+        this.startOffset = copy.sliceStart();
+        this.endOffset = startOffset + count;
         this.slice = slice;
-        this.tailPosition = copy.bytes() - copy.tailBytes();
+        this.tailPosition = this.copy.bytes() - copy.tailBytes();
     }
 
     /** Returns whether a single object is the only copy of several original segments. */
     public static boolean appliesTo(SegmentMetadata row) {
         return row.isOffloaded()
                 && !row.remote().orElseThrow().isManifest()
-                && row.lastNumber() > row.number();
+                && (row.lastNumber() > row.number() || row.remote().orElseThrow().isSlice());
     }
 
     /** Returns empty if the object is not known to be merged, or if its blocks cannot be found. */
@@ -64,26 +73,45 @@ public final class ObjectSalvage {
         return stored.isPresent() ? stored : unlessDamaged(this::rebuiltLayout);
     }
 
-    /** Returns the offset after the last damaged block of entries, or 0 if there is none. */
+    /** Returns the segment's offset after its last damaged block, or 0 if there is none. */
     public long damagedEnd() throws IOException {
         ObjectLayout layout = layout().orElse(null);
         if (layout == null) {
             return UNREADABLE;
         }
         long end = 0;
-        for (int number = 0; number < layout.blockCount(); number++) {
-            if (!isIntact(layout, number)) {
-                end = layout.endOf(number);
+        for (int number : layout.blocksBetween(startOffset, endOffset)) {
+            if (intactBlock(layout, number).isEmpty()) {
+                end = layout.endOf(number) - startOffset;
             }
         }
         return end;
     }
 
-    private boolean isIntact(ObjectLayout layout, int number) throws IOException {
+    /** Returns the segment's intact and damaged slices, or none if the object is unreadable. */
+    public List<FoldCommand.Output> slicesOf(SegmentMetadata row) throws IOException {
+        ObjectLayout layout = layout().orElse(null);
+        if (layout == null) {
+            return List.of();
+        }
+        var division = new ObjectDivision(row, layout);
+        for (int number : layout.blocksBetween(startOffset, endOffset)) {
+            Optional<StoredBlock> stored = intactBlock(layout, number);
+            Optional<PackedBlock> entries =
+                    stored.isEmpty()
+                            ? Optional.empty()
+                            : unlessDamaged(() -> PackedBlock.decode(stored.get()));
+            entries.ifPresentOrElse(
+                    intact -> division.addIntact(number, intact),
+                    () -> division.addDamaged(number));
+        }
+        return division.finish();
+    }
+
+    private Optional<StoredBlock> intactBlock(ObjectLayout layout, int number) throws IOException {
         long from = layout.positionOf(number);
         long end = layout.positionOf(number + 1);
-        return unlessDamaged(() -> layout.checked(number, new StoredBlock(read(from, end))))
-                .isPresent();
+        return unlessDamaged(() -> layout.checked(number, new StoredBlock(read(from, end))));
     }
 
     private ObjectLayout storedLayout() throws IOException {

@@ -23,7 +23,7 @@ import java.util.Objects;
 final class PackedIndex implements DescriptionCache.Item {
 
     /** What the log engine adds to each entry of a batch. */
-    private static final int LENGTH_BYTES = 4;
+    static final int LENGTH_BYTES = 4;
 
     private static final int ROW_NUMBERS = 3;
 
@@ -151,6 +151,11 @@ final class PackedIndex implements DescriptionCache.Item {
 
     SegmentSize size(long count) {
         return new SegmentSize(count, logicalBytes, oldestMillis, newestMillis);
+    }
+
+    /** The number of blocks that start before an offset. */
+    int rowsBefore(long offset) {
+        return rowCount == 0 || rows.get(0).firstOffset() >= offset ? 0 : blockOf(offset - 1) + 1;
     }
 
     /** The last block that starts at or before an offset, or else the first. */

@@ -99,7 +99,12 @@ public final class PackedSegment {
      * it is decompressed. Only the block in which the visitor stops is cached.
      */
     public long visit(long offset, EntryVisitor visitor) {
-        return offset >= count ? offset : new Visit(offset, visitor).run();
+        return visit(offset, count, visitor);
+    }
+
+    /** Likewise, but reads no block that starts at or after {@code end}. */
+    public long visit(long offset, long end, EntryVisitor visitor) {
+        return offset >= end ? offset : new Visit(offset, visitor).run(end);
     }
 
     private final class Visit {
@@ -116,14 +121,15 @@ public final class PackedSegment {
             this.visitor = visitor;
         }
 
-        long run() {
-            for (int number = index.blockOf(from); number < index.rows().size(); number++) {
+        long run(long end) {
+            int blocks = blocksBefore(index, end);
+            for (int number = index.blockOf(from); number < blocks; number++) {
                 long resume = visitBlock(number);
                 if (resume != CONTINUES) {
                     return resume;
                 }
             }
-            return count;
+            return end;
         }
 
         private long visitBlock(int number) {
@@ -252,9 +258,14 @@ public final class PackedSegment {
 
     /** As {@code SegmentReads.offsetAtTime}. Append times fall only after a clock was ahead. */
     public long offsetAtTime(long epochMillis) {
+        return offsetAtTime(epochMillis, count);
+    }
+
+    /** Likewise, but ignores the blocks that start at or after {@code end}. */
+    public long offsetAtTime(long epochMillis, long end) {
         PackedIndex index = index();
         List<Row> rows = index.rows();
-        int number = rows.size() - 1;
+        int number = blocksBefore(index, end) - 1;
         while (number >= 0 && rows.get(number).appendedMillisMin() >= epochMillis) {
             number--;
         }
@@ -273,7 +284,17 @@ public final class PackedSegment {
     }
 
     public TimestampIndex timestamps() {
-        return new TimestampIndex(index(), count, this::visit);
+        return timestamps(count);
+    }
+
+    /** Searches only the entries before an offset. */
+    public TimestampIndex timestamps(long end) {
+        return new TimestampIndex(
+                index(), end, (offset, visitor) -> visit(offset, end, visitor), end < count);
+    }
+
+    private int blocksBefore(PackedIndex index, long end) {
+        return end < count ? index.rowsBefore(end) : index.rows().size();
     }
 
     private PackedBlock block(PackedIndex index, int number) {

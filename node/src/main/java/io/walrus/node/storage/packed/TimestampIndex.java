@@ -20,8 +20,19 @@ public final class TimestampIndex {
     private final PackedIndex index;
     private final long count;
     private final Entries entries;
+    private final int rowCount;
+    private final boolean isPrefix;
 
     TimestampIndex(PackedIndex index, long count, Entries entries) {
+        this(index, count, entries, false);
+    }
+
+    /**
+     * @param isPrefix whether the index continues after the count, with entries to be ignored
+     */
+    TimestampIndex(PackedIndex index, long count, Entries entries, boolean isPrefix) {
+        this.isPrefix = isPrefix;
+        this.rowCount = isPrefix ? index.rowsBefore(count) : index.rows().size();
         this.index = index;
         this.count = count;
         this.entries = entries;
@@ -30,7 +41,7 @@ public final class TimestampIndex {
     /** The first entry from an offset on whose timestamp is at least this, or else the count. */
     public long offsetAt(long from, long timestampMillis) {
         long found = count;
-        for (int row = index.blockOf(from); row < index.rows().size() && found == count; row++) {
+        for (int row = index.blockOf(from); row < rowCount && found == count; row++) {
             if (index.rows().get(row).timestampMillisMax() >= timestampMillis) {
                 found = search(row, from, timestampMillis).found;
             }
@@ -41,10 +52,11 @@ public final class TimestampIndex {
     /** The latest timestamp of the entries from an offset on, or -1 if there are none. */
     public long latest(long from) {
         long latest = -1;
-        for (int number = index.blockOf(from); number < index.rows().size(); number++) {
+        for (int number = index.blockOf(from); number < rowCount; number++) {
             Row row = index.rows().get(number);
+            boolean isWhole = row.firstOffset() >= from && !(isPrefix && number == rowCount - 1);
             long ofRow =
-                    row.firstOffset() >= from && row.timestampMillisMax() < Long.MAX_VALUE
+                    isWhole && row.timestampMillisMax() < Long.MAX_VALUE
                             ? row.timestampMillisMax()
                             : search(number, from, Long.MAX_VALUE).latestMillis;
             latest = Math.max(latest, ofRow);
@@ -53,7 +65,7 @@ public final class TimestampIndex {
     }
 
     private RowSearch search(int row, long from, long wantedMillis) {
-        var search = new RowSearch(index.endOf(row, count), wantedMillis);
+        var search = new RowSearch(Math.min(count, index.endOf(row, count)), wantedMillis);
         long next = Math.max(from, index.rows().get(row).firstOffset());
         while (next < search.end && search.found == count) {
             long reached = entries.visit(next, search);
@@ -80,6 +92,9 @@ public final class TimestampIndex {
 
         @Override
         public boolean visit(long offset, long appendedMillis, ByteBuffer stored) {
+            if (offset >= count) {
+                return false;
+            }
             long millis = PackedBlock.timestampOf(stored, appendedMillis);
             latestMillis = Math.max(latestMillis, millis);
             if (millis >= wantedMillis) {

@@ -51,7 +51,7 @@ final class RemoteObjects {
         if (offset >= endOf(whole)) {
             return List.of();
         }
-        List<Piece> all = whole.copy().isManifest() ? listedIn(row) : List.of(whole);
+        List<Piece> all = whole.copy().isManifest() ? listedIn(row) : List.of(whole.widened());
         int first = 0;
         while (first < all.size() && endOf(all.get(first)) <= offset) {
             first++;

@@ -218,6 +218,11 @@ public final class RemoteReads implements CopyReads {
             return row.isUploaded() ? markMissing(segment.id(), whole.copy().key()) : () -> {};
         }
 
+        /** The offset of a piece at which it, or else the segment, ends. */
+        private long endIn(Piece piece) {
+            return Math.min(piece.size().entries(), count - piece.start());
+        }
+
         /** Runs a read from an offset of a piece, and treats trimmed damage as holes. */
         private long pastTrimmedDamage(Piece piece, long offset, LongUnaryOperator read) {
             long from = offset;
@@ -245,11 +250,7 @@ public final class RemoteReads implements CopyReads {
                 long first = Math.max(0, next - piece.start());
                 var pass =
                         new ReadPass(
-                                segment,
-                                sourceOf(piece, object, sink),
-                                first,
-                                piece.size().entries(),
-                                sink);
+                                segment, sourceOf(piece, object, sink), first, endIn(piece), sink);
                 ReadResult result;
                 try {
                     result = pass.run();
@@ -283,7 +284,7 @@ public final class RemoteReads implements CopyReads {
                 @Override
                 public long visit(long offset, EntryVisitor visitor) {
                     return pastTrimmedDamage(
-                            piece, offset, at -> object.reader().visit(at, visitor));
+                            piece, offset, at -> object.reader().visit(at, endIn(piece), visitor));
                 }
 
                 @Override
@@ -318,10 +319,11 @@ public final class RemoteReads implements CopyReads {
             }
             for (Piece piece : objects.piecesFrom(row, 0)) {
                 if (piece.size().newestMillis() >= epochMillis) {
-                    return piece.start()
-                            + (piece.size().oldestMillis() >= epochMillis
+                    long found =
+                            piece.size().oldestMillis() >= epochMillis
                                     ? 0
-                                    : offsetAtTime(piece, epochMillis));
+                                    : offsetAtTime(piece, epochMillis);
+                    return Math.max(0, Math.min(count, piece.start() + found));
                 }
             }
             return count;
@@ -334,7 +336,12 @@ public final class RemoteReads implements CopyReads {
             return pastTrimmedDamage(
                     piece,
                     0,
-                    at -> at > 0 ? at : objects.open(piece).reader().offsetAtTime(millis));
+                    at ->
+                            at > 0
+                                    ? at
+                                    : objects.open(piece)
+                                            .reader()
+                                            .offsetAtTime(millis, endIn(piece)));
         }
 
         long offsetAtTimestamp(long from, long millis) {
@@ -348,7 +355,7 @@ public final class RemoteReads implements CopyReads {
                                     piece,
                                     Math.max(0, from - piece.start()),
                                     at -> timestampsOf(piece).offsetAt(at, millis));
-                    if (found < piece.size().entries()) {
+                    if (found < endIn(piece)) {
                         return piece.start() + found;
                     }
                 }
@@ -373,7 +380,7 @@ public final class RemoteReads implements CopyReads {
         }
 
         private TimestampIndex timestampsOf(Piece piece) {
-            return objects.open(piece).reader().timestamps();
+            return objects.open(piece).reader().timestamps(endIn(piece));
         }
 
         SegmentSummary summary() {

@@ -34,6 +34,23 @@ public record Manifest(List<Piece> pieces) {
             return new Piece(row.number(), 0, sizeOf(row), row.remote().orElseThrow());
         }
 
+        /**
+         * Widens a slice to its whole object, which may begin before the segment and end after it.
+         * The times stay those of the slice.
+         */
+        public Piece widened() {
+            if (!copy.isSlice()) {
+                return this;
+            }
+            var whole =
+                    new SegmentSize(
+                            copy.objectCount(size.entries()),
+                            size.bytes(),
+                            size.oldestMillis(),
+                            size.newestMillis());
+            return new Piece(number, start - copy.sliceStart(), whole, copy.object());
+        }
+
         /** Returns this piece with a key in the same store as a manifest. */
         public Piece beside(RemoteCopy manifest) {
             return new Piece(number, start, size, copy.at(manifest.location()));
