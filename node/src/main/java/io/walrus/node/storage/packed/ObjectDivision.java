@@ -134,7 +134,6 @@ final class ObjectDivision {
             Run last = runs.isEmpty() ? null : runs.get(runs.size() - 1);
             if (last != null && (last.isDamaged() == part.isDamaged() || runs.size() == RUNS_MAX)) {
                 last.extendBy(part);
-
             } else {
                 runs.add(part);
             }
