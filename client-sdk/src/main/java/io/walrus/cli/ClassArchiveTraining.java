@@ -1,11 +1,11 @@
 package io.walrus.cli;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.fastpath.FastPathRequest;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
+import io.walrus.text.JsonText;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.channels.SocketChannel;
@@ -33,7 +33,7 @@ final class ClassArchiveTraining {
         CliStreams streams = CliStreams.ofProcess(Map.of());
         WalrusCommandLine.create(streams).parseArgs("put", "topic", "data", "--timeout", "1s");
         new ServerConnection(new WalrusClientOptions()).close();
-        ReportJson.read(new JsonObject("{}"), TopicState.class);
+        ReportJson.read(JsonText.parseObject("{}"), TopicState.class);
         SocketChannel.open().close();
         new Socket().close();
         FastPathRequest.of(new String[] {"put", "topic", "data"}, streams.argumentCharset())

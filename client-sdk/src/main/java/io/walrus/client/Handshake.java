@@ -17,6 +17,7 @@ import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.FrameRefused;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.ReplyParser;
+import io.walrus.text.JsonText;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
@@ -120,7 +121,7 @@ final class Handshake implements FrameHandler {
             } else if (check == null) {
                 verified.tryComplete();
             } else if (unanswered.isEmpty()) {
-                check.mismatch(new JsonObject(((Reply.Json) reply).text()))
+                check.mismatch(JsonText.parseObject(((Reply.Json) reply).text()))
                         .ifPresentOrElse(verified::tryFail, verified::tryComplete);
             }
         } catch (RuntimeException unreadable) {

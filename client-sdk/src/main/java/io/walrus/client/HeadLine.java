@@ -3,6 +3,7 @@ package io.walrus.client;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
+import io.walrus.text.JsonText;
 import java.util.Optional;
 
 /**
@@ -29,7 +30,7 @@ public record HeadLine(JsonObject head, Buffer body) {
         try {
             return Optional.of(
                     new HeadLine(
-                            new JsonObject(entry.getString(0, end)),
+                            JsonText.parseObject(entry.getString(0, end)),
                             entry.slice(end + 1, entry.length())));
         } catch (DecodeException other) {
             return Optional.empty();
@@ -38,6 +39,6 @@ public record HeadLine(JsonObject head, Buffer body) {
 
     /** Encodes the header and the body as an entry. */
     public Buffer write() {
-        return head.toBuffer().appendByte((byte) '\n').appendBuffer(body);
+        return JsonText.toBuffer(head).appendByte((byte) '\n').appendBuffer(body);
     }
 }

@@ -5,6 +5,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 
 /**
  * The ids that distinguish a topic and a group from earlier and later ones with the same names. An
@@ -20,7 +21,7 @@ record Incarnation(long topicId, long groupId) {
             return ANY;
         }
         try {
-            var state = new JsonObject(json.text());
+            var state = JsonText.parseObject(json.text());
             return new Incarnation(id(state, "topic_id"), id(state, "group_id"));
         } catch (DecodeException notAnObject) {
             return ANY;

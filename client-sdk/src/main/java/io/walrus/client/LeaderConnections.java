@@ -2,11 +2,11 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -94,7 +94,8 @@ final class LeaderConnections {
     private void learn(Reply reply) {
         if (reply instanceof Reply.Json json) {
             try {
-                var metrics = ReportJson.read(new JsonObject(json.text()), MetricsReport.class);
+                var metrics =
+                        ReportJson.read(JsonText.parseObject(json.text()), MetricsReport.class);
                 for (var node : metrics.nodes().entrySet()) {
                     String address = node.getValue().clientAddr();
                     if (!address.isEmpty()) {

@@ -7,6 +7,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -71,7 +72,7 @@ final class SegmentLookup {
 
     private static JsonObject parse(Reply.Json state) {
         try {
-            return new JsonObject(state.text());
+            return JsonText.parseObject(state.text());
         } catch (DecodeException strange) {
             return new JsonObject();
         }

@@ -16,6 +16,7 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
+import io.walrus.text.JsonText;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -178,7 +179,7 @@ final class SessionCompression {
     static JsonObject helloIn(Reply reply) {
         try {
             return reply instanceof Reply.Json json
-                    ? new JsonObject(json.text())
+                    ? JsonText.parseObject(json.text())
                     : new JsonObject();
         } catch (DecodeException unreadable) {
             return new JsonObject();

@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -124,7 +125,11 @@ final class SharedWait {
             Contexts.after(context, joined.size() / PLACES_PER_MILLI, this::endPause);
         }
         owner.send(joined.stream().map(PartitionReader::awaitedPlace).toList())
-                .map(reply -> reply instanceof Reply.Json json ? new JsonArray(json.text()) : null)
+                .map(
+                        reply ->
+                                reply instanceof Reply.Json json
+                                        ? JsonText.parseArray(json.text())
+                                        : null)
                 .onComplete(found -> Contexts.post(context, () -> onReply(found.result())));
     }
 

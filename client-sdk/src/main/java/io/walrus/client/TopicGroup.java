@@ -17,6 +17,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionalProducer;
 import io.walrus.report.GroupReport;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -512,7 +513,7 @@ public final class TopicGroup {
     }
 
     private static JsonObject json(Reply reply) {
-        return new JsonObject(((Reply.Json) reply).text());
+        return JsonText.parseObject(((Reply.Json) reply).text());
     }
 
     private Future<Void> done(Command command) {

@@ -2,12 +2,12 @@ package io.walrus.client;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
+import io.walrus.text.JsonText;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -109,7 +109,7 @@ final class TransactionRequests implements RetryPolicy.Timer {
 
     private static Epoch epochIn(TransactionCommand.WithId command, Reply reply) {
         try {
-            var json = new JsonObject(((Reply.Json) reply).text());
+            var json = JsonText.parseObject(((Reply.Json) reply).text());
             return new Epoch(
                     new TransactionalProducer(
                             command.id(), json.getLong("producer"), json.getInteger("epoch")),

@@ -5,7 +5,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.SocketAddress;
 import io.walrus.internal.InProcessLink;
@@ -24,6 +23,7 @@ import io.walrus.protocol.Verb;
 import io.walrus.report.PartitionStatus;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
+import io.walrus.text.JsonText;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -538,7 +538,9 @@ final class VerbClient implements WalrusClient {
                 new Command.Topics(),
                 reply ->
                         reply instanceof Reply.Json json
-                                ? new JsonArray(json.text()).stream().map(String::valueOf).toList()
+                                ? JsonText.parseArray(json.text()).stream()
+                                        .map(String::valueOf)
+                                        .toList()
                                 : unexpected(reply));
     }
 
@@ -690,7 +692,9 @@ final class VerbClient implements WalrusClient {
     }
 
     static JsonObject json(Reply reply) {
-        return reply instanceof Reply.Json json ? new JsonObject(json.text()) : unexpected(reply);
+        return reply instanceof Reply.Json json
+                ? JsonText.parseObject(json.text())
+                : unexpected(reply);
     }
 
     private static <T> Optional<T> nothing(Reply reply) {

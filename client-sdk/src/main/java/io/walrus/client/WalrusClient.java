@@ -33,6 +33,7 @@ import io.walrus.report.SetAsideList;
 import io.walrus.report.TopicState;
 import io.walrus.report.TransactionList;
 import io.walrus.report.Usage;
+import io.walrus.text.JsonText;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -710,7 +711,7 @@ public interface WalrusClient {
     }
 
     private Future<JsonObject> acceptedJson(Command command) {
-        return accepted(command).map(reply -> new JsonObject(((Reply.Json) reply).text()));
+        return accepted(command).map(reply -> JsonText.parseObject(((Reply.Json) reply).text()));
     }
 
     private Future<Reply> accepted(Command command) {

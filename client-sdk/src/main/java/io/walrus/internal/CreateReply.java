@@ -1,8 +1,8 @@
 package io.walrus.internal;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 
 /** Interprets the reply to CREATE for the Java client and the command line. */
 public final class CreateReply {
@@ -18,6 +18,6 @@ public final class CreateReply {
             return err.code() == ErrorCode.NO_COMMAND || err.code() == ErrorCode.UNSUPPORTED;
         }
         return !(reply instanceof Reply.Json json
-                && new JsonObject(json.text()).getBoolean("matches", false));
+                && JsonText.parseObject(json.text()).getBoolean("matches", false));
     }
 }

@@ -5,6 +5,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.Partition;
+import io.walrus.text.JsonText;
 import java.util.List;
 
 /** An operator's change of one Kafka group's offsets in one topic, as KOFFSETS describes it. */
@@ -48,13 +49,13 @@ public record OffsetsChange(
                         .put("topic_id", topicId)
                         .put("group", group)
                         .put("offsets", rows);
-        return new KafkaCommand.KafkaOffsets(topic, json.toBuffer());
+        return new KafkaCommand.KafkaOffsets(topic, JsonText.toBuffer(json));
     }
 
     /** Throws an {@link IllegalArgumentException} if the payload is malformed. */
     public static OffsetsChange of(KafkaCommand.KafkaOffsets request) {
         try {
-            var json = new JsonObject(request.change());
+            var json = JsonText.parseObject(request.change());
             return new OffsetsChange(
                     Action.valueOf(json.getString("action")),
                     request.topic(),

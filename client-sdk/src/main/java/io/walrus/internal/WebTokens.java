@@ -2,7 +2,7 @@ package io.walrus.internal;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonObject;
+import io.walrus.text.JsonText;
 import java.util.Base64;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
@@ -26,7 +26,8 @@ public final class WebTokens {
         }
         try {
             var claims =
-                    new JsonObject(Buffer.buffer(Base64.getUrlDecoder().decode(parts.group(1))));
+                    JsonText.parseObject(
+                            Buffer.buffer(Base64.getUrlDecoder().decode(parts.group(1))));
             return claims.getValue("exp") instanceof Number seconds
                     ? OptionalLong.of((long) (seconds.doubleValue() * 1_000))
                     : OptionalLong.empty();

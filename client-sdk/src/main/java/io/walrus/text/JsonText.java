@@ -1,27 +1,47 @@
 package io.walrus.text;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.EncodeException;
+import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.vertx.core.json.jackson.JacksonCodec;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Support for JSON configuration files, which may contain comments ({@code //}, {@code /* *}{@code
- * /} and {@code #}) and trailing commas. Syntax errors are explained in terms that the author of
- * the file can act on.
+ * Encodes and parses the JSON that Walrus sends and stores. Vert.x's own methods, such as {@link
+ * JsonObject#encode}, cannot do that, because they use a mapper that the application may configure.
+ *
+ * <p>This class also supports JSON configuration files, which may contain comments ({@code //},
+ * {@code /* *}{@code /} and {@code #}) and trailing commas. Syntax errors are explained in terms
+ * that the author of the file can act on.
  *
  * <p>The configuration file and the tokens file may be in UTF-8 or UTF-16. A key with two different
  * values is refused, and so is text after the closing brace.
  */
+@SuppressWarnings("exports")
 public final class JsonText {
 
     private static final String ESCAPE =
@@ -47,7 +67,131 @@ public final class JsonText {
         MEANINGS.put("Non-standard token", VALUE);
     }
 
+    /** The limits are explicit, because an application can override Jackson's defaults. */
+    private static final JsonFactory MESSAGES =
+            JsonFactory.builder()
+                    .enable(JsonReadFeature.ALLOW_JAVA_COMMENTS)
+                    .streamReadConstraints(StreamReadConstraints.builder().build())
+                    .build();
+
+    /** A generator writes these without a mapper. */
+    private static final Set<Class<?>> SCALARS =
+            Set.of(
+                    String.class,
+                    Boolean.class,
+                    Byte.class,
+                    Short.class,
+                    Integer.class,
+                    Long.class,
+                    Float.class,
+                    Double.class,
+                    BigInteger.class,
+                    BigDecimal.class);
+
+    private interface Opener<T> {
+        T open() throws IOException;
+    }
+
     private JsonText() {}
+
+    /** Returns a {@link JsonObject}, or any value that one can hold, as one line of JSON. */
+    public static String encode(@Nullable Object value) {
+        var text = new StringWriter();
+        writeDocument(value, () -> MESSAGES.createGenerator(text));
+        return text.toString();
+    }
+
+    /** Like {@link #encode}, but with line breaks and indentation. */
+    public static String encodePrettily(Object value) {
+        var text = new StringWriter();
+        writeDocument(value, () -> MESSAGES.createGenerator(text).useDefaultPrettyPrinter());
+        return text.toString();
+    }
+
+    /** Like {@link #encode}, but returns UTF-8. */
+    public static Buffer toBuffer(Object value) {
+        var bytes = new ByteArrayOutputStream();
+        writeDocument(value, () -> MESSAGES.createGenerator(bytes));
+        return Buffer.buffer(bytes.toByteArray());
+    }
+
+    /** Parses an object, or throws {@link DecodeException}. */
+    public static JsonObject parseObject(String json) {
+        return require(JsonObject.class, "object", parse(json));
+    }
+
+    /** Parses an object, or throws {@link DecodeException}. */
+    public static JsonObject parseObject(Buffer json) {
+        return require(JsonObject.class, "object", parse(json));
+    }
+
+    /** Parses an array, or throws {@link DecodeException}. */
+    public static JsonArray parseArray(String json) {
+        return require(JsonArray.class, "array", parse(json));
+    }
+
+    /** Parses a value of any kind, or throws {@link DecodeException}. */
+    public static @Nullable Object parse(String json) {
+        return readDocument(() -> MESSAGES.createParser(json));
+    }
+
+    /** Parses a value of any kind, or throws {@link DecodeException}. */
+    public static @Nullable Object parse(Buffer json) {
+        return readDocument(() -> MESSAGES.createParser(json.getBytes()));
+    }
+
+    private static @Nullable Object readDocument(Opener<JsonParser> source) {
+        try {
+            // Unlike its subclass for Databind, this codec only follows the parser's tokens.
+            return JacksonCodec.fromParser(source.open(), Object.class);
+        } catch (IOException malformed) {
+            throw new DecodeException(malformed.getMessage(), malformed);
+        }
+    }
+
+    private static <T> T require(Class<T> type, String kind, @Nullable Object value) {
+        if (!type.isInstance(value)) {
+            throw new DecodeException("expected a JSON " + kind + ", got another kind of value");
+        }
+        return type.cast(value);
+    }
+
+    private static void writeDocument(@Nullable Object value, Opener<JsonGenerator> target) {
+        try (JsonGenerator out = target.open()) {
+            write(value, out);
+        } catch (IOException failure) {
+            throw new EncodeException(failure.getMessage(), failure);
+        }
+    }
+
+    private static void write(@Nullable Object value, JsonGenerator out) throws IOException {
+        if (value instanceof JsonObject object) {
+            write(object.getMap(), out);
+        } else if (value instanceof JsonArray array) {
+            write(array.getList(), out);
+        } else if (value instanceof Map<?, ?> members) {
+            out.writeStartObject();
+            for (Map.Entry<?, ?> member : members.entrySet()) {
+                out.writeFieldName(String.valueOf(member.getKey()));
+                write(member.getValue(), out);
+            }
+            out.writeEndObject();
+        } else if (value instanceof Collection<?> elements) {
+            out.writeStartArray();
+            for (Object element : elements) {
+                write(element, out);
+            }
+            out.writeEndArray();
+        } else if (value == null || SCALARS.contains(value.getClass())) {
+            out.writeObject(value);
+        } else if (new JsonArray().add(value).getValue(0) instanceof String text) {
+            // Vert.x defines a text for bytes, instants and enums.
+            out.writeString(text);
+        } else {
+            // Only the application's mapper knows the application's own classes.
+            out.writeRawValue(Json.encode(value).replace("\n", ""));
+        }
+    }
 
     /** Returns a new factory for parsers of such files. Each mapper needs its own. */
     public static JsonFactory factory() {

@@ -5,6 +5,7 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
 import io.vertx.core.shareddata.LocalMap;
 import io.vertx.core.shareddata.Shareable;
+import io.walrus.text.JsonText;
 import java.util.Optional;
 
 /**
@@ -25,7 +26,7 @@ public final class NodeVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        node = WalrusNode.create(vertx, NodeOptions.fromJson(config().encode()));
+        node = WalrusNode.create(vertx, NodeOptions.fromJson(JsonText.encode(config())));
         return node.start()
                 .onSuccess(
                         started -> nodes(vertx).put(node.options().nodeId(), new Deployed(node)));

@@ -5,6 +5,7 @@ import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.TextTable;
 import io.walrus.internal.Policy;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -109,7 +110,7 @@ public final class AclCommand extends Subcommand.Parent {
             Policy.Verdict verdict = calls().check(question);
             root().writeLine(
                             printsJson()
-                                    ? ReportJson.write(verdict).encode()
+                                    ? JsonText.encode(ReportJson.write(verdict))
                                     : "%s for '%s', because %s"
                                             .formatted(
                                                     verdict.isAllowed() ? "Allowed" : "Denied",

@@ -7,6 +7,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Reply;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -144,13 +145,13 @@ public final class PolicyCalls {
     }
 
     private static int bytesOf(Policy item) {
-        return ReportJson.write(item).toBuffer().length();
+        return JsonText.toBuffer(ReportJson.write(item)).length();
     }
 
     private <R extends Record> R ask(
             Function<String, Command> verb, Record request, Class<R> reply) {
         return ServerConnection.report(
-                call.apply(verb.apply(ReportJson.write(request).encode())), reply);
+                call.apply(verb.apply(JsonText.encode(ReportJson.write(request)))), reply);
     }
 
     private static <T> Optional<T> last(List<T> items) {

@@ -6,6 +6,7 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.internal.Policy;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -67,14 +68,14 @@ abstract class PolicyChangeCommand extends PolicyCommand implements Runnable {
         if (options.isDryRun()) {
             root().writeLine(
                             printsJson()
-                                    ? json.encode()
+                                    ? JsonText.encode(json)
                                     : "The change is valid. Nothing was changed, because this is a dry run.");
             return;
         }
         plan.requests().forEach(calls()::change);
         if (printsJson()) {
             password.ifPresent(text -> json.put("password", text));
-            root().writeLine(json.encode());
+            root().writeLine(JsonText.encode(json));
         } else if (password.isPresent()) {
             root().writeLine(password.orElseThrow());
             root().note(done + " Keep the password, because it cannot be shown again.");

@@ -8,6 +8,7 @@ import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.internal.Policy;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.List;
 import picocli.CommandLine.Mixin;
 
@@ -49,13 +50,15 @@ abstract class PolicyCommand extends ServerCommand {
         boolean isEnforced = policy.isEnforced().orElse(false);
         if (printsJson()) {
             root().writeLine(
-                            JsonObject.of(
+                            JsonText.encode(
+                                    JsonObject.of(
                                             "enforced",
                                             isEnforced,
                                             key,
                                             new JsonArray(
-                                                    items.stream().map(ReportJson::write).toList()))
-                                    .encode());
+                                                    items.stream()
+                                                            .map(ReportJson::write)
+                                                            .toList()))));
         } else if (items.isEmpty()) {
             root().note(ifEmpty);
         } else {

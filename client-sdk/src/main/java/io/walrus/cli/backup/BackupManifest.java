@@ -9,6 +9,7 @@ import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.report.ReportJson;
 import io.walrus.text.ByteSize;
+import io.walrus.text.JsonText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -523,7 +524,7 @@ record BackupManifest(
     }
 
     private static void writeLine(OutputStream out, JsonObject line) throws IOException {
-        out.write((line.encode() + "\n").getBytes(StandardCharsets.UTF_8));
+        out.write((JsonText.encode(line) + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
     private static String lastLine(Checksum checksum) {
@@ -566,7 +567,7 @@ record BackupManifest(
                     number,
                     new String(bytes, 0, lastLineAt(bytes), StandardCharsets.UTF_8)
                             .lines()
-                            .map(JsonObject::new)
+                            .map(JsonText::parseObject)
                             .iterator());
         } catch (DecodeException
                 | ClassCastException

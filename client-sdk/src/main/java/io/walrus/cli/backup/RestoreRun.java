@@ -18,6 +18,7 @@ import io.walrus.protocol.DumpedHoles;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.report.MetricsReport;
+import io.walrus.text.JsonText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -329,7 +330,8 @@ final class RestoreRun {
     }
 
     private static BackupCommand.Restore step(String id, String step, JsonObject fields) {
-        return new BackupCommand.Restore(fields.put("step", step).put("backup", id).toBuffer());
+        return new BackupCommand.Restore(
+                JsonText.toBuffer(fields.put("step", step).put("backup", id)));
     }
 
     private void loadAll(List<Part> parts) throws IOException {

@@ -15,6 +15,7 @@ import io.walrus.internal.store.DirectoryStore;
 import io.walrus.internal.store.StoreException;
 import io.walrus.internal.store.StoreException.Kind;
 import io.walrus.text.ByteSize;
+import io.walrus.text.JsonText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -87,7 +88,10 @@ final class SnapshotCommand extends Subcommand.Parent {
                         ExitCode.REFUSED,
                         "cannot read %s: %s".formatted(dir, DirectoryStore.reasonOf(failure)));
             }
-            root().writeLine(output.format() == OutputFormat.JSON ? json.encode() : table.text());
+            root().writeLine(
+                            output.format() == OutputFormat.JSON
+                                    ? JsonText.encode(json)
+                                    : table.text());
         }
 
         private static void add(

@@ -10,6 +10,7 @@ import io.walrus.cli.load.LoadReport;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
+import io.walrus.text.JsonText;
 
 /**
  * What a benchmark found, as a table with a chart of the latencies, or as JSON with the same
@@ -113,7 +114,7 @@ final class BenchReport {
                             .put("refused_but_there", findings.unasked())
                             .put("unmarked", findings.unmarked()));
         }
-        return report.encode();
+        return JsonText.encode(report);
     }
 
     private JsonArray buckets() {

@@ -12,6 +12,7 @@ import io.walrus.report.HealthReport;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ReportJson.OmitEmpty;
+import io.walrus.text.JsonText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -153,6 +154,6 @@ final class ClusterHealthCommand extends ServerCommand implements Callable<Integ
                         health.warnings(),
                         Optional.of(health.balance()).filter(ClusterBalance::hasWork),
                         Optional.ofNullable(health.replicas()).map(ReplicaView::tooFew));
-        return ReportJson.write(output).encode();
+        return JsonText.encode(ReportJson.write(output));
     }
 }

@@ -9,6 +9,7 @@ import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
@@ -66,6 +67,6 @@ final class ClusterLeasesCommand extends ServerCommand implements Runnable {
     }
 
     private static String json(List<Lease> leases) {
-        return new JsonArray(leases.stream().map(ReportJson::write).toList()).encode();
+        return JsonText.encode(new JsonArray(leases.stream().map(ReportJson::write).toList()));
     }
 }

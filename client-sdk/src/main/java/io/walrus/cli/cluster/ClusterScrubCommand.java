@@ -16,6 +16,7 @@ import io.walrus.report.ScrubReport.Node;
 import io.walrus.report.ScrubReport.Pass;
 import io.walrus.report.ScrubReport.Store;
 import io.walrus.text.ByteSize;
+import io.walrus.text.JsonText;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -69,7 +70,7 @@ final class ClusterScrubCommand extends ServerCommand implements Runnable {
             nodes = awaitEnd(connection, nodes);
         }
         if (output.format() == OutputFormat.JSON) {
-            root().writeLine(ReportJson.write(new ScrubReport(nodes)).encode());
+            root().writeLine(JsonText.encode(ReportJson.write(new ScrubReport(nodes))));
         } else if (waits || onlyShows) {
             root().writeLine(table(nodes));
             storesOf(nodes).forEach(store -> root().writeLine(summaryOf(store)));

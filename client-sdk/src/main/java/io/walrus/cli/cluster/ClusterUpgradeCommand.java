@@ -14,6 +14,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.report.FeatureLevels;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -64,7 +65,9 @@ final class ClusterUpgradeCommand extends ServerCommand implements Runnable {
         } finally {
             if (isJson) {
                 JsonObject now = isUpgraded ? levelsOf(connection) : before;
-                root().writeLine(now.put("target", target).put("upgraded", isUpgraded).encode());
+                root().writeLine(
+                                JsonText.encode(
+                                        now.put("target", target).put("upgraded", isUpgraded)));
             }
         }
     }

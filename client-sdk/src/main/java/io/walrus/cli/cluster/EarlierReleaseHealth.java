@@ -9,6 +9,7 @@ import io.walrus.report.HealthReport;
 import io.walrus.report.HealthReport.Reason;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.TopicState;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -111,7 +112,7 @@ final class EarlierReleaseHealth {
                     HealthCode.SEGMENTS_MISSING,
                     0,
                     "Topic %s is missing segments %s. Bring back the nodes that held them."
-                            .formatted(name, missing.encode()));
+                            .formatted(name, JsonText.encode(missing)));
         }
     }
 

@@ -17,6 +17,7 @@ import io.walrus.cli.output.FailureWording;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
+import io.walrus.text.JsonText;
 import java.nio.file.Files;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -127,7 +128,7 @@ public final class ProfileCommand extends Subcommand.Parent {
             }
         }
         if (output.format() == OutputFormat.JSON) {
-            root().writeLine(json.encode());
+            root().writeLine(JsonText.encode(json));
         } else if (!json.isEmpty()) {
             root().writeLine(table.text());
         } else if (exitCode == ExitCode.OK) {
@@ -163,7 +164,10 @@ public final class ProfileCommand extends Subcommand.Parent {
         JsonObject json = shown(name.get(), profiles().read(name.get()));
         var table = new TextTable().words("SETTING").words("VALUE");
         json.forEach(field -> table.row(field.getKey(), field.getValue()));
-        root().writeLine(output.format() == OutputFormat.JSON ? json.encode() : table.text());
+        root().writeLine(
+                        output.format() == OutputFormat.JSON
+                                ? JsonText.encode(json)
+                                : table.text());
     }
 
     @Command(name = "delete", description = "Delete a profile.", mixinStandardHelpOptions = true)

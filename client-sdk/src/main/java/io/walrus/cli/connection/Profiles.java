@@ -169,7 +169,7 @@ public final class Profiles {
                                             setting == ConnectionSetting.TLS ? true : text));
         }
         try {
-            PrivateFile.write(fileOf(name), json.encodePrettily() + "\n");
+            PrivateFile.write(fileOf(name), JsonText.encodePrettily(json) + "\n");
         } catch (IOException failure) {
             throw cannot("write", fileOf(name), failure);
         }

@@ -20,6 +20,7 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
+import io.walrus.text.JsonText;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -177,7 +178,7 @@ public final class ServerConnection implements AutoCloseable {
     /** The JSON object of a reply; anything else is reported as an error of the server. */
     public static JsonObject json(Reply.Json reply) {
         try {
-            return new JsonObject(reply.text());
+            return JsonText.parseObject(reply.text());
         } catch (DecodeException noObject) {
             throw new CliFailure(
                     ExitCode.REFUSED,

@@ -2,7 +2,6 @@ package io.walrus.cli.connection;
 
 import io.vertx.core.Future;
 import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
@@ -18,6 +17,7 @@ import io.walrus.report.EntryCount;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
 import io.walrus.report.Usage;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -52,7 +52,7 @@ public final class TopicStates {
     public static List<String> names(Reply.Json reply) {
         List<String> names = new ArrayList<>();
         try {
-            for (Object name : new JsonArray(reply.text())) {
+            for (Object name : JsonText.parseArray(reply.text())) {
                 names.add(String.valueOf(name));
             }
         } catch (DecodeException noArray) {

@@ -15,6 +15,7 @@ import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -53,7 +54,7 @@ final class CursorListCommand extends ServerCommand implements Runnable {
                             json.put(
                                     cursor,
                                     partitions.isSeveral() ? summed(places) : places.get(0)));
-            root().writeLine(json.encode());
+            root().writeLine(JsonText.encode(json));
         } else if (cursors.isEmpty()) {
             root().note("EMPTY: " + topic + " has no named cursors");
         } else {

@@ -16,6 +16,7 @@ import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.report.GroupReport;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -57,7 +58,7 @@ final class GroupListCommand extends ServerCommand implements Runnable {
                         .toList();
         if (output.format() == OutputFormat.JSON) {
             kafka.forEach(found -> groups.addAll(found.json()));
-            root().writeLine(groups.encode());
+            root().writeLine(JsonText.encode(groups));
         } else if (groups.isEmpty() && kafka.isEmpty()) {
             root().note(
                             one == null
@@ -80,14 +81,14 @@ final class GroupListCommand extends ServerCommand implements Runnable {
                 connection,
                 topics.stream().map(GroupCommand.Names::new).toList(),
                 (names, json) ->
-                        new JsonArray(json)
+                        JsonText.parseArray(json)
                                 .forEach(
                                         name ->
                                                 questions.add(
                                                         new GroupCommand.State(
                                                                 names.topic(), name.toString()))));
         var groups = new JsonArray();
-        askEach(connection, questions, (state, json) -> groups.add(new JsonObject(json)));
+        askEach(connection, questions, (state, json) -> groups.add(JsonText.parseObject(json)));
         return groups;
     }
 

@@ -9,6 +9,7 @@ import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 
@@ -38,7 +39,7 @@ final class GroupShowCommand extends ServerCommand implements Runnable {
 
     private void showWorkQueue(ServerConnection connection) {
         if (output.format() == OutputFormat.JSON) {
-            root().writeLine(stateIn(connection, group.topic()).encode());
+            root().writeLine(JsonText.encode(stateIn(connection, group.topic())));
             return;
         }
         var rows = new JsonArray();

@@ -1,7 +1,6 @@
 package io.walrus.cli.group;
 
 import io.vertx.core.Future;
-import io.vertx.core.json.JsonArray;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
@@ -10,6 +9,7 @@ import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 import java.util.Optional;
 import java.util.Set;
 import picocli.CommandLine;
@@ -73,7 +73,7 @@ final class KafkaOption {
     private static boolean isOnlyKafkaGroup(
             ServerConnection connection, GroupName group, Set<ErrorCode> ignored) {
         return connection.ask(new GroupCommand.Names(group.topic())) instanceof Reply.Json names
-                && !new JsonArray(names.text()).contains(group.name())
+                && !JsonText.parseArray(names.text()).contains(group.name())
                 && isKafkaGroup(connection, group, ignored);
     }
 

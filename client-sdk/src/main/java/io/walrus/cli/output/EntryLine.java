@@ -7,6 +7,7 @@ import io.walrus.client.KeyedEntry;
 import io.walrus.client.Place;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.text.JsonText;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -98,7 +99,7 @@ public record EntryLine(
             byte[] bytes = payload().getBytes();
             put(object, "text", "base64", bytes, asText(bytes));
         }
-        return Buffer.buffer(object.encode());
+        return Buffer.buffer(JsonText.encode(object));
     }
 
     private void putAttributes(JsonObject object) {

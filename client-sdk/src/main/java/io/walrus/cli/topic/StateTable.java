@@ -15,6 +15,7 @@ import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
 import io.walrus.report.Usage;
 import io.walrus.text.ByteSize;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +64,8 @@ final class StateTable {
                     .map(ReportJson::write)
                     .ifPresent(json::mergeIn);
             root.writeLine(
-                    (kafka.isEmpty() ? json : json.put("kafka_groups", kafka.json())).encode());
+                    JsonText.encode(
+                            (kafka.isEmpty() ? json : json.put("kafka_groups", kafka.json()))));
             return;
         }
         boolean hasReplicas = isDetailed && !partitions.state().replicas().isEmpty();

@@ -19,6 +19,7 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ReportJson.OmitEmpty;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +64,8 @@ final class TopicPartitionsCommand extends ServerCommand implements Runnable {
             List<Row> rows = describe(connection, partitions);
             root.writeLine(
                     output.format() == OutputFormat.JSON
-                            ? new JsonArray(rows.stream().map(ReportJson::write).toList()).encode()
+                            ? JsonText.encode(
+                                    new JsonArray(rows.stream().map(ReportJson::write).toList()))
                             : table(rows));
         } else if (count < partitions.count()) {
             throw new CliFailure(

@@ -15,6 +15,7 @@ import io.walrus.protocol.TransactionCommand;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TransactionList;
 import io.walrus.report.TransactionList.Transaction;
+import io.walrus.text.JsonText;
 import java.util.Comparator;
 import java.util.Optional;
 import picocli.CommandLine;
@@ -56,7 +57,7 @@ final class TransactionAbortCommand extends ServerCommand implements Runnable {
         // The number protects a later transaction that the producer has begun meanwhile.
         JsonObject reply = ask(connection, new TransactionCommand.Abort(number));
         if (output.format() == OutputFormat.JSON) {
-            root().writeLine(reply.put("number", number).encode());
+            root().writeLine(JsonText.encode(reply.put("number", number)));
         }
         switch (reply.getString("state")) {
             case "aborting" -> root().note("Aborted " + subject + ".");

@@ -16,6 +16,7 @@ import io.walrus.protocol.TransactionCommand;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TransactionList;
 import io.walrus.report.TransactionList.Transaction;
+import io.walrus.text.JsonText;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -39,7 +40,7 @@ final class TransactionListCommand extends ServerCommand implements Runnable {
         TransactionList report = ReportJson.read(json, TransactionList.class);
         List<Transaction> all = report.transactions();
         if (output.format() == OutputFormat.JSON) {
-            root.writeLine(json.encode());
+            root.writeLine(JsonText.encode(json));
         } else if (!all.isEmpty()) {
             root.writeLine(table(all));
         }

@@ -16,6 +16,7 @@ import io.walrus.protocol.TransactionCommand;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TransactionList;
 import io.walrus.report.TransactionList.Transaction;
+import io.walrus.text.JsonText;
 import java.time.Instant;
 import java.util.List;
 import picocli.CommandLine;
@@ -42,7 +43,7 @@ final class TransactionShowCommand extends ServerCommand implements Runnable {
         List<String> found =
                 report.transactions().stream().map(TransactionShowCommand::describe).toList();
         if (output.format() == OutputFormat.JSON) {
-            root().writeLine(json.encode());
+            root().writeLine(JsonText.encode(json));
         } else if (!found.isEmpty()) {
             root().writeLine(String.join("\n\n", found));
         }

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.Json;
 import io.walrus.cli.input.TimeParser;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.client.KeyedEntry;
@@ -491,7 +490,7 @@ final class EntryLineParser {
     }
 
     private static String quoted(String text) {
-        return Json.encode(shortened(text));
+        return JsonText.encode(shortened(text));
     }
 
     private static String shortened(String text) {

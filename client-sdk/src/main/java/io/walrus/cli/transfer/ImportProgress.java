@@ -11,6 +11,7 @@ import io.walrus.client.AppendId;
 import io.walrus.client.KeyedEntry;
 import io.walrus.internal.store.AtomicFile;
 import io.walrus.protocol.Partitioner;
+import io.walrus.text.JsonText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -127,7 +128,7 @@ record ImportProgress(
     /** A file of an earlier release has only the segment of partition 0. */
     static ImportProgress read(Path file) throws IOException {
         try {
-            JsonObject json = new JsonObject(Files.readString(file));
+            JsonObject json = JsonText.parseObject(Files.readString(file));
             var positions = new HashMap<Integer, Position>();
             long inFirst = json.getLong("entries");
             for (Object element : json.getJsonArray("others", new JsonArray())) {
@@ -184,6 +185,6 @@ record ImportProgress(
                         .put("partitions", routing.partitions())
                         .put("repartitions", routing.repartitions())
                         .put("others", others);
-        AtomicFile.write(file, ".new", out -> out.write(json.toBuffer().getBytes()));
+        AtomicFile.write(file, ".new", out -> out.write(JsonText.toBuffer(json).getBytes()));
     }
 }

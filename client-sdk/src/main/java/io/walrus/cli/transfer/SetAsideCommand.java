@@ -24,6 +24,7 @@ import io.walrus.protocol.StoredRecord;
 import io.walrus.report.ReportJson;
 import io.walrus.report.SetAsideList;
 import io.walrus.report.SetAsideList.Copy;
+import io.walrus.text.JsonText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -103,7 +104,7 @@ public final class SetAsideCommand extends Subcommand.Parent {
         public void run() {
             List<Copy> copies = copiesOf(topic);
             if (output.format() == OutputFormat.JSON) {
-                root().writeLine(rows.encode());
+                root().writeLine(JsonText.encode(rows));
             } else if (copies.isEmpty()) {
                 root().note(nothingOf(topic));
             } else {

@@ -1,6 +1,5 @@
 package io.walrus.cli.transfer;
 
-import io.vertx.core.json.Json;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
@@ -18,6 +17,7 @@ import io.walrus.client.WalrusClient;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.report.TopicState;
+import io.walrus.text.JsonText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -215,7 +215,7 @@ final class TopicImport {
                 ignoredFields.size() > WARNINGS_MAX
                         ? "warning: more fields are ignored, and are not listed"
                         : "warning: %s, line %d: ignoring the field %s, because %s"
-                                .formatted(source, line, Json.encode(field), reason.get()));
+                                .formatted(source, line, JsonText.encode(field), reason.get()));
     }
 
     /** A batch that is sent again is split as before, even if the topic has gained partitions. */

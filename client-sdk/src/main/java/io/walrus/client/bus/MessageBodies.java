@@ -5,6 +5,7 @@ import io.vertx.core.eventbus.EventBus;
 import io.vertx.core.eventbus.MessageCodec;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.text.JsonText;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.List;
@@ -160,6 +161,8 @@ final class MessageBodies {
             return bytes;
         } else if (body instanceof byte[] bytes) {
             return Buffer.buffer(bytes);
+        } else if (body instanceof JsonObject || body instanceof JsonArray) {
+            return Buffer.buffer(JsonText.encode(body));
         }
         return body == null ? Buffer.buffer() : Buffer.buffer(body.toString());
     }

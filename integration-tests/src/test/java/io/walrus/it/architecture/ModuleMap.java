@@ -8,7 +8,8 @@ import java.util.TreeSet;
 
 /**
  * The allowed dependencies between packages: one line for each package, and one for a class that is
- * the entry point to packages which import its own.
+ * the entry point to packages which import its own. The packages of the client and the node, except
+ * the protocol, may also use {@code text}.
  */
 final class ModuleMap {
 
@@ -49,37 +50,37 @@ final class ModuleMap {
             internal.store :
             protocol                :
             report                  : protocol
-            client                  : internal protocol report text
+            client                  : internal protocol report
             client.bus              : client internal protocol report
             client.micrometer       : client protocol report
             cli                     :
             cli.load                : client protocol report
-            cli.output              : cli client internal protocol report text
-            cli.input               : cli.output protocol report text
-            cli.connection          : cli cli.input cli.output client internal internal.store protocol report text
-            cli.command             : cli cli.connection cli.input cli.output client internal protocol report text
-            cli.backup              : cli cli.access cli.command cli.connection cli.input cli.output client internal internal.store protocol report text
-            cli.access              : cli cli.command cli.connection cli.output internal protocol report text
+            cli.output              : cli client internal protocol report
+            cli.input               : cli.output protocol report
+            cli.connection          : cli cli.input cli.output client internal internal.store protocol report
+            cli.command             : cli cli.connection cli.input cli.output client internal protocol report
+            cli.backup              : cli cli.access cli.command cli.connection cli.input cli.output client internal internal.store protocol report
+            cli.access              : cli cli.command cli.connection cli.output internal protocol report
             cli.cursor              : cli.command cli.connection cli.output client protocol report
             cli.group               : cli.command cli.connection cli.input cli.output client internal protocol report
-            cli.transaction         : cli cli.command cli.connection cli.output protocol report text
-            cli.retention           : cli cli.command cli.connection cli.input cli.output client protocol report text
+            cli.transaction         : cli cli.command cli.connection cli.output protocol report
+            cli.retention           : cli cli.command cli.connection cli.input cli.output client protocol report
             cli.bench               : cli cli.command cli.connection cli.input cli.load cli.output client internal protocol report
-            cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report text
+            cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report
             cli.entry               : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report
-            cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client internal.store protocol report text
+            cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client internal.store protocol report
             cli.fastpath            : cli.connection cli.entry cli.output cli.retention client protocol report
-            cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol report text
+            cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol report
             cli.ClassArchiveTraining : cli.connection cli.fastpath client report
-            cli.topic               : cli cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client internal protocol report text
-            cli.WalrusCommandLine   : cli.access cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic cli.transaction cli.transfer text
+            cli.topic               : cli cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client internal protocol report
+            cli.WalrusCommandLine   : cli.access cli.backup cli.bench cli.cluster cli.command cli.connection cli.cursor cli.entry cli.fastpath cli.group cli.output cli.repl cli.topic cli.transaction cli.transfer
 
-            node.security.tls       : text
-            node.security.access    : internal metadata node.security.tls node.task node.task.logging protocol text
+            node.security.tls       :
+            node.security.access    : internal metadata node.security.tls node.task node.task.logging protocol
             node.task               : internal metadata protocol report wal.time
             node.command.demo       : client protocol report
             node.task.logging       : internal node.task
-            node.assembly.options   : internal.store metadata node.security.access text wal
+            node.assembly.options   : internal.store metadata node.security.access wal
             node.assembly.directory : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
             node.storage.format     : internal metadata metadata.lease node.task protocol wal
             node.storage.remote : internal.store metadata metadata.codec
@@ -99,11 +100,11 @@ final class ModuleMap {
             node.junit              : client node
             node.operation.read     : internal metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report
             node.segment.replica    : internal metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report wal
-            node.segment.scrub      : metadata metadata.lease node.segment node.segment.replica node.segment.tiering node.storage.* node.task protocol report text wal
+            node.segment.scrub      : metadata metadata.lease node.segment node.segment.replica node.segment.tiering node.storage.* node.task protocol report wal
             node.segment.retention  : metadata metadata.lease node.operation.read node.routing.peer node.segment node.storage.* node.task protocol report
             node.segment.compaction : metadata metadata.lease node.operation.read node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol report
             node.segment.tiering    : internal internal.store metadata metadata.lease node.segment node.segment.compaction node.segment.replica node.segment.retention node.storage.* node.task protocol report
-            node.operation.topic    : metadata node.operation.upgrade node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol report text
+            node.operation.topic    : metadata node.operation.upgrade node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol report
             node.operation.transaction.participant : metadata node.segment node.storage.* node.task protocol report
             node.operation.append   : metadata metadata.lease node.operation.read node.operation.transaction.participant node.operation.upgrade node.operation.wait node.routing.peer node.segment node.storage.* node.task protocol report
             node.operation.cursor   : metadata node.operation.coordinator node.operation.read node.operation.topic node.operation.upgrade node.plane node.routing node.segment node.segment.replica node.storage.* node.task protocol report
@@ -119,14 +120,14 @@ final class ModuleMap {
             node.adapter.verb       : client internal metadata metadata.lease node.assembly.maintenance node.operation.append node.operation.backup node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.read node.operation.routed node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.upgrade node.operation.wait node.plane node.routing node.routing.peer node.segment node.segment.replica node.segment.retention node.segment.scrub node.segment.tiering node.storage.* node.task protocol report
             node.assembly.data      : metadata metadata.lease node.adapter.verb node.assembly.maintenance node.operation.append node.operation.backup node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.read node.operation.routed node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.wait node.plane node.routing node.routing.peer node.segment node.segment.compaction node.segment.replica node.segment.retention node.segment.scrub node.segment.tiering node.storage.* node.task protocol report
             node.assembly.membership : metadata metadata.lease metadata.raft node.adapter.verb node.assembly.data node.operation.upgrade node.segment node.task protocol report
-            node.observe            : client metadata metadata.raft node.operation.read protocol report text wal
-            node.observe.health     : client metadata metadata.raft node.assembly.data node.observe node.operation.coordinator node.plane node.segment.compaction node.storage.* node.task protocol report text wal
-            node.observe.status     : client internal metadata metadata.raft node.assembly.data node.observe node.observe.health node.operation.group node.operation.kafkagroup node.operation.read node.operation.transaction node.routing.peer node.segment.compaction node.segment.retention node.segment.scrub node.storage.* node.task protocol report text wal
-            node.observe.event      : client metadata metadata.raft node.observe protocol report text wal
-            node.observe.metrics    : client metadata metadata.raft node.observe.event node.observe.health node.observe.status node.operation.group node.operation.transaction node.segment.compaction node.segment.scrub node.storage.* node.task protocol report text wal
-            node.observe.report     : client metadata metadata.raft node.observe node.observe.health node.observe.status node.storage.* node.task protocol report text wal
-            node.observe.page       : client metadata metadata.raft node.observe node.observe.event node.observe.health node.observe.metrics node.observe.report node.observe.status node.operation.coordinator node.operation.group node.operation.kafkagroup node.operation.read node.operation.transaction node.operation.transaction.participant node.plane node.security.access node.segment node.storage.* node.task protocol report text wal
-            node.command.doctor     : internal internal.store node.observe.* node.storage.* text wal
+            node.observe            : client metadata metadata.raft node.operation.read protocol report wal
+            node.observe.health     : client metadata metadata.raft node.assembly.data node.observe node.operation.coordinator node.plane node.segment.compaction node.storage.* node.task protocol report wal
+            node.observe.status     : client internal metadata metadata.raft node.assembly.data node.observe node.observe.health node.operation.group node.operation.kafkagroup node.operation.read node.operation.transaction node.routing.peer node.segment.compaction node.segment.retention node.segment.scrub node.storage.* node.task protocol report wal
+            node.observe.event      : client metadata metadata.raft node.observe protocol report wal
+            node.observe.metrics    : client metadata metadata.raft node.observe.event node.observe.health node.observe.status node.operation.group node.operation.transaction node.segment.compaction node.segment.scrub node.storage.* node.task protocol report wal
+            node.observe.report     : client metadata metadata.raft node.observe node.observe.health node.observe.status node.storage.* node.task protocol report wal
+            node.observe.page       : client metadata metadata.raft node.observe node.observe.event node.observe.health node.observe.metrics node.observe.report node.observe.status node.operation.coordinator node.operation.group node.operation.kafkagroup node.operation.read node.operation.transaction node.operation.transaction.participant node.plane node.security.access node.segment node.storage.* node.task protocol report wal
+            node.command.doctor     : internal internal.store node.observe.* node.storage.* wal
             node.adapter.console    : client internal metadata node.observe.* node.operation.transaction.participant node.plane node.security.access node.segment node.storage.* node.task protocol report
             node.adapter.tcp        : client internal metadata node.adapter.verb node.assembly.membership node.observe.* node.operation.access node.operation.append node.operation.topic node.plane node.routing node.routing.peer node.security.access node.segment node.storage.* node.task protocol report
             node.adapter.spi        : metadata metadata.lease metadata.raft node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task
@@ -135,11 +136,11 @@ final class ModuleMap {
             node.adapter.kafka.group : internal metadata node.adapter.kafka.api node.adapter.spi node.assembly.data node.operation.coordinator node.operation.kafkagroup node.operation.topic node.operation.transaction node.operation.wait node.plane node.segment node.storage.* node.task protocol report
             node.adapter.kafka.transaction : metadata node.adapter.kafka.api node.adapter.kafka.group node.operation.coordinator node.operation.transaction node.segment node.storage.* node.task protocol report
             node.adapter.kafka.admin : client metadata metadata.raft node.adapter.kafka.api node.adapter.kafka.group node.adapter.spi node.adapter.tcp node.assembly.data node.operation.access node.operation.topic node.operation.upgrade node.plane node.security.access node.segment node.segment.retention node.storage.* node.task protocol report
-            node.security           : metadata.raft.storage node node.assembly.options node.observe.* node.security.access node.security.tls node.task text
-            node.adapter.kafka      : metadata metadata.lease node.adapter.kafka.admin node.adapter.kafka.api node.adapter.kafka.data node.adapter.kafka.group node.adapter.kafka.transaction node.adapter.spi node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task text
-            node.command.store      : cli cli.command cli.connection cli.output client internal internal.store metadata node.storage.remote protocol report text
-            node.command            : cli internal metadata metadata.codec metadata.raft node node.adapter.spi node.assembly.directory node.assembly.options node.command.demo node.command.doctor node.command.store node.observe.* node.security node.security.access node.storage.* node.task node.task.logging protocol report text wal wal.thread wal.tool
-            node.assembly           : internal internal.store metadata metadata.lease metadata.raft metadata.raft.classpath node node.adapter.console node.adapter.spi node.adapter.tcp node.adapter.verb node.assembly.data node.assembly.directory node.assembly.maintenance node.assembly.membership node.assembly.options node.observe.* node.operation.group node.operation.kafkagroup node.operation.transaction node.operation.upgrade node.plane node.routing node.routing.peer node.security node.security.access node.segment node.segment.compaction node.segment.replica node.segment.retention node.segment.scrub node.storage.* node.task node.task.logging protocol report text wal
+            node.security           : metadata.raft.storage node node.assembly.options node.observe.* node.security.access node.security.tls node.task
+            node.adapter.kafka      : metadata metadata.lease node.adapter.kafka.admin node.adapter.kafka.api node.adapter.kafka.data node.adapter.kafka.group node.adapter.kafka.transaction node.adapter.spi node.adapter.tcp node.assembly.data node.observe.* node.security.access node.storage.* node.task
+            node.command.store      : cli cli.command cli.connection cli.output client internal internal.store metadata node.storage.remote protocol report
+            node.command            : cli internal metadata metadata.codec metadata.raft node node.adapter.spi node.assembly.directory node.assembly.options node.command.demo node.command.doctor node.command.store node.observe.* node.security node.security.access node.storage.* node.task node.task.logging protocol report wal wal.thread wal.tool
+            node.assembly           : internal internal.store metadata metadata.lease metadata.raft metadata.raft.classpath node node.adapter.console node.adapter.spi node.adapter.tcp node.adapter.verb node.assembly.data node.assembly.directory node.assembly.maintenance node.assembly.membership node.assembly.options node.observe.* node.operation.group node.operation.kafkagroup node.operation.transaction node.operation.upgrade node.plane node.routing node.routing.peer node.security node.security.access node.segment node.segment.compaction node.segment.replica node.segment.retention node.segment.scrub node.storage.* node.task node.task.logging protocol report wal
             node.routing.RoutingVerticle : metadata node.assembly.data node.assembly.maintenance node.routing.peer node.task
             node.LocalCluster       : node.assembly node.assembly.options node.security
             node.NodeMeters         : node.assembly node.observe.*
@@ -160,6 +161,9 @@ final class ModuleMap {
                             Arrays.stream(columns[1].trim().split("\\s+"))
                                     .filter(name -> !name.isEmpty())
                                     .forEach(name -> allowed.add("io.walrus." + name));
+                            if (!columns[0].matches("(wal|metadata|text|protocol).*")) {
+                                allowed.add("io.walrus.text");
+                            }
                             dependencies.put("io.walrus." + columns[0].trim(), allowed);
                         });
         dependencies.replaceAll((name, allowed) -> expanded(allowed, dependencies.keySet()));

@@ -5,6 +5,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.node.operation.kafkagroup.KafkaGroup;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -153,7 +154,7 @@ public final class KafkaGroupCodecs {
 
         /** Counts the values towards the limit, unless they would exceed it. */
         boolean take(Object... values) {
-            int bytes = JsonArray.of(values).toBuffer().length();
+            int bytes = JsonText.toBuffer(JsonArray.of(values)).length();
             if (bytes > bytesLeft) {
                 return false;
             }

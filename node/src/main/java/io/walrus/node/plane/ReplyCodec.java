@@ -3,6 +3,7 @@ package io.walrus.node.plane;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Reply;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.function.Function;
 
 /**
@@ -17,8 +18,8 @@ public record ReplyCodec<T>(Function<T, Reply> encoder, Function<Reply, T> decod
     public static <T> ReplyCodec<T> json(
             Function<T, JsonObject> encoder, Function<JsonObject, T> decoder) {
         return new ReplyCodec<>(
-                value -> new Reply.Json(encoder.apply(value).encode()),
-                reply -> decoder.apply(new JsonObject(((Reply.Json) reply).text())));
+                value -> new Reply.Json(JsonText.encode(encoder.apply(value))),
+                reply -> decoder.apply(JsonText.parseObject(((Reply.Json) reply).text())));
     }
 
     /** Returns the codec of a record, whose components are the keys of the reply. */

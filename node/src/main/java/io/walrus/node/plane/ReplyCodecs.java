@@ -9,6 +9,7 @@ import io.walrus.report.Excess;
 import io.walrus.report.GroupReport;
 import io.walrus.report.ReportJson;
 import io.walrus.report.Usage;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Optional;
 
@@ -60,8 +61,8 @@ public final class ReplyCodecs {
     /** GROUPS. */
     public static final ReplyCodec<List<String>> NAMES =
             new ReplyCodec<>(
-                    names -> new Reply.Json(new JsonArray(names).encode()),
-                    reply -> strings(new JsonArray(((Reply.Json) reply).text())));
+                    names -> new Reply.Json(JsonText.encode(new JsonArray(names))),
+                    reply -> strings(JsonText.parseArray(((Reply.Json) reply).text())));
 
     /** GROUP. */
     public static final ReplyCodec<GroupReport> GROUP = ReplyCodec.of(GroupReport.class);

@@ -25,6 +25,7 @@ import io.walrus.protocol.TimestampCommand;
 import io.walrus.protocol.UsageCommand;
 import io.walrus.report.GroupReport;
 import io.walrus.report.Usage;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -175,8 +176,9 @@ public final class PeerCalls {
         var values = new JsonObject();
         change.values().forEach(values::put);
         Buffer entry =
-                JsonObject.of("group", change.group(), "changes", values, "user", change.user())
-                        .toBuffer();
+                JsonText.toBuffer(
+                        JsonObject.of(
+                                "group", change.group(), "changes", values, "user", change.user()));
         return new PeerCall<>(
                 new KafkaCommand.KafkaConfigs(topic, List.of(entry)), KafkaGroupCodecs.CONFIGS);
     }

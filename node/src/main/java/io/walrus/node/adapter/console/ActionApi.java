@@ -13,6 +13,7 @@ import io.walrus.node.observe.page.HttpReports;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -80,7 +81,7 @@ final class ActionApi {
                             vertx.cancelTimer(timer);
                         })
                 .onComplete(
-                        json -> answer.json(200, json.encode()),
+                        json -> answer.json(200, JsonText.encode(json)),
                         failure -> answer.failed(ActionRequest.explain(failure)));
     }
 

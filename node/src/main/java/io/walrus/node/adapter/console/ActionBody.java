@@ -2,9 +2,9 @@ package io.walrus.node.adapter.console;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.text.JsonText;
 import java.util.List;
 
 /**
@@ -19,7 +19,7 @@ record ActionBody(JsonObject json) {
 
     private static JsonObject parse(Buffer bytes) {
         try {
-            if (Json.decodeValue(bytes) instanceof JsonObject json) {
+            if (JsonText.parse(bytes) instanceof JsonObject json) {
                 return json;
             }
         } catch (DecodeException malformed) {
@@ -68,6 +68,6 @@ record ActionBody(JsonObject json) {
                         .formatted(
                                 name,
                                 what,
-                                has(name) ? Json.encode(json.getValue(name)) : "nothing"));
+                                has(name) ? JsonText.encode(json.getValue(name)) : "nothing"));
     }
 }

@@ -15,6 +15,7 @@ import io.walrus.protocol.TopicRecord;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ReportJson.Inline;
 import io.walrus.report.ReportJson.OmitEmpty;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -87,7 +88,8 @@ final class Browse {
                 read -> {
                     // The token may have lost its right during the read.
                     if (!refuses(topic, viewer, answer)) {
-                        answer.json(200, ReportJson.writeCamelCase(page(topic, read)).encode());
+                        answer.json(
+                                200, JsonText.encode(ReportJson.writeCamelCase(page(topic, read))));
                     }
                 },
                 failure -> refuse(Refusals.from(failure), answer));

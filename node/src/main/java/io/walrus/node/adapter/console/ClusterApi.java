@@ -18,6 +18,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.report.PartitionStatus;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -103,9 +104,8 @@ final class ClusterApi {
     }
 
     private static String text(Record page, ClusterQuery.Problems problems) {
-        return ReportJson.writeCamelCase(page)
-                .mergeIn(ReportJson.writeCamelCase(problems))
-                .encode();
+        return JsonText.encode(
+                ReportJson.writeCamelCase(page).mergeIn(ReportJson.writeCamelCase(problems)));
     }
 
     /** One request with its parameters. */

@@ -10,6 +10,7 @@ import io.walrus.node.task.Failures;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
+import io.walrus.text.JsonText;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
@@ -58,7 +59,7 @@ final class HttpAnswer {
 
     /** What was wrong and what to do, as JSON. */
     void problem(int status, String message) {
-        json(status, new JsonObject().put("error", message).encode());
+        json(status, JsonText.encode(new JsonObject().put("error", message)));
     }
 
     void failed(Throwable cause) {

@@ -15,6 +15,7 @@ import io.walrus.node.security.access.RequestLogins;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Stages;
+import io.walrus.text.JsonText;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -302,7 +303,7 @@ final class HttpRequests {
                             .compose(this::onEventLoop)
                             .onComplete(text -> answer.json(200, text), answer::failed);
             case LIVE -> live.add(request, answer, viewer::seesAll);
-            case SESSION -> answer.json(200, viewer.toJson().encode());
+            case SESSION -> answer.json(200, JsonText.encode(viewer.toJson()));
             case TOPIC, TOPIC_ENTRIES ->
                     topic(request.path(), route == HttpRoute.TOPIC_ENTRIES, viewer, answer);
             case APPEND, APPEND_PREVIEW -> actions.answer(Action.APPEND, request, viewer, answer);

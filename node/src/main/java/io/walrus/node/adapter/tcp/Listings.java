@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.tcp;
 
-import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.Acl.Operation;
@@ -8,8 +7,10 @@ import io.walrus.metadata.Acl.Resource;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import io.walrus.text.JsonText;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Removes from a reply what its client may not know of. The reply may come from other nodes, which
@@ -40,7 +41,7 @@ final class Listings {
 
     /** The reply is an array of names, or an object with the names as its keys. */
     private static Reply groups(AccessGate gate, Reply.Json reply) {
-        Object json = Json.decodeValue(reply.text());
+        Object json = Objects.requireNonNull(JsonText.parse(reply.text()));
         Collection<?> names =
                 json instanceof JsonObject byName
                         ? byName.fieldNames()
@@ -50,13 +51,13 @@ final class Listings {
     }
 
     private static Reply metrics(AccessGate gate, Reply.Json reply) {
-        var json = new JsonObject(reply.text());
+        var json = JsonText.parseObject(reply.text());
         keepVisibleTopics(gate, json.getJsonObject("replicas"), "copying");
         keepVisibleTopics(gate, json.getJsonObject("stalled"), "longest");
         if (!gate.mayOnCluster(Operation.DESCRIBE)) {
             USAGE.forEach(json::remove);
         }
-        return new Reply.Json(json.encode());
+        return new Reply.Json(JsonText.encode(json));
     }
 
     private static void keepVisibleTopics(AccessGate gate, JsonObject parent, String key) {

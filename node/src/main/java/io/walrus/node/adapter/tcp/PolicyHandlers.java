@@ -2,7 +2,6 @@ package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.Context;
 import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonObject;
 import io.walrus.internal.Policy;
 import io.walrus.node.operation.access.PolicyRequests;
 import io.walrus.node.security.access.AccessGate;
@@ -11,6 +10,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -46,7 +46,7 @@ final class PolicyHandlers {
 
     private static <R extends Record> R decode(String json, Class<R> type) {
         try {
-            return ReportJson.read(new JsonObject(json), type);
+            return ReportJson.read(JsonText.parseObject(json), type);
         } catch (DecodeException malformed) {
             // The cause quotes the request, which may contain a password.
             throw new RefusedException(
@@ -56,6 +56,6 @@ final class PolicyHandlers {
     }
 
     private static Reply encode(Record reply) {
-        return new Reply.Json(ReportJson.write(reply).encode());
+        return new Reply.Json(JsonText.encode(ReportJson.write(reply)));
     }
 }

@@ -1,7 +1,6 @@
 package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.Context;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.TopicKind;
 import io.walrus.node.adapter.verb.ClientRequests;
 import io.walrus.node.adapter.verb.NativeVerbs;
@@ -28,6 +27,7 @@ import io.walrus.protocol.Refusal;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -479,7 +479,8 @@ final class RequestDispatcher {
     /** Lets a client distinguish a pause on its other connections from a node that hangs. */
     private Reply withThrottled(Reply.Json hello) {
         return !isPeer && services.quotas().isThrottled(gate.login().identity())
-                ? new Reply.Json(new JsonObject(hello.text()).put("throttled", true).encode())
+                ? new Reply.Json(
+                        JsonText.encode(JsonText.parseObject(hello.text()).put("throttled", true)))
                 : hello;
     }
 

@@ -12,6 +12,7 @@ import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import io.walrus.text.JsonText;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Objects;
@@ -83,7 +84,7 @@ final class VerbAudit {
     private static Optional<String> actionOf(Command command) {
         try {
             if (command instanceof BackupCommand.Restore restore) {
-                return stepOf(new JsonObject(restore.step()));
+                return stepOf(JsonText.parseObject(restore.step()));
             }
             if (command instanceof KafkaCommand.KafkaOffsets offsets) {
                 return Optional.of(textOf(OffsetsChange.of(offsets)));

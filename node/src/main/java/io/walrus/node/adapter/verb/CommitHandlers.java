@@ -16,6 +16,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 import java.util.LinkedHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -98,7 +99,7 @@ public final class CommitHandlers implements VerbTable.Feature {
 
     private static JsonObject parse(Buffer entry) {
         try {
-            return new JsonObject(entry);
+            return JsonText.parseObject(entry);
         } catch (DecodeException malformed) {
             throw new RefusedException(
                     ErrorCode.BAD_REQUEST, "expected a JSON object as the entry of KCONFIG");

@@ -24,6 +24,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
 import io.walrus.report.MissingSegments;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -236,7 +237,7 @@ public final class Losses implements VerbTable.Feature {
                         lost.size(),
                         lost.stream().limit(LISTED_MAX).map(one -> row(view, one, byId)).toList(),
                         view.topic(TopicKind.TRANSACTIONS_TOPIC).isPresent());
-        return new Reply.Json(ReportJson.write(listing).encode());
+        return new Reply.Json(JsonText.encode(ReportJson.write(listing)));
     }
 
     private static MissingSegments.Segment row(

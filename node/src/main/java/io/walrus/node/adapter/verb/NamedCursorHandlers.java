@@ -11,6 +11,7 @@ import io.walrus.node.routing.PeerCalls;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -78,6 +79,6 @@ public final class NamedCursorHandlers implements VerbTable.Feature {
                         json.put(
                                 name,
                                 JsonObject.of("segment", at.segment(), "offset", at.offset())));
-        return new Reply.Json(json.encode());
+        return new Reply.Json(JsonText.encode(json));
     }
 }

@@ -14,6 +14,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -66,7 +67,7 @@ public final class ReplicaHandlers implements VerbTable.Feature {
         answer(
                 call,
                 replicas.fence(segment(topic, fence.segment()), fence.epoch()),
-                fenced -> new Reply.Json(fenced.toJson().encode()));
+                fenced -> new Reply.Json(JsonText.encode(fenced.toJson())));
     }
 
     private void copy(TopicMetadata topic, Command.Copy copy, Call<Reply> call) {

@@ -18,6 +18,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import io.walrus.protocol.UsageCommand;
 import io.walrus.report.Excess;
+import io.walrus.text.JsonText;
 import java.util.concurrent.CompletionStage;
 
 /** Sets how much of a topic is kept, trims it, and reports what a rule would remove. */
@@ -89,6 +90,7 @@ public final class RetentionHandlers implements VerbTable.Feature {
     }
 
     private void sizes(TopicMetadata topic, Call<Reply> call) {
-        ReplicaHandlers.answer(call, sizes.answer(topic), json -> new Reply.Json(json.encode()));
+        ReplicaHandlers.answer(
+                call, sizes.answer(topic), json -> new Reply.Json(JsonText.encode(json)));
     }
 }

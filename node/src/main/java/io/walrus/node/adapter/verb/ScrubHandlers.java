@@ -1,6 +1,5 @@
 package io.walrus.node.adapter.verb;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.routing.peer.PeerLinks;
@@ -12,6 +11,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ScrubReport;
+import io.walrus.text.JsonText;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
@@ -68,7 +68,7 @@ public final class ScrubHandlers implements VerbTable.Feature {
 
     private static ScrubReport.Node rowIn(Reply reply, int node) {
         if (reply instanceof Reply.Json json) {
-            return ReportJson.read(new JsonObject(json.text()), ScrubReport.Node.class);
+            return ReportJson.read(JsonText.parseObject(json.text()), ScrubReport.Node.class);
         }
         boolean isOlder = reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND;
         return ScrubReport.Node.unknown(
@@ -76,6 +76,6 @@ public final class ScrubHandlers implements VerbTable.Feature {
     }
 
     private static Reply json(Record report) {
-        return new Reply.Json(ReportJson.write(report).encode());
+        return new Reply.Json(JsonText.encode(ReportJson.write(report)));
     }
 }

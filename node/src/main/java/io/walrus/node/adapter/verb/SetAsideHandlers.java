@@ -19,6 +19,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.SetAsideRequest;
 import io.walrus.report.ReportJson;
 import io.walrus.report.SetAsideList;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -74,7 +75,8 @@ public final class SetAsideHandlers implements VerbTable.Feature {
                         .filter(one -> covers(topics, one.segment().topic().name()))
                         .toList();
         var rows = all.stream().skip(skipped).limit(LISTED_MAX).map(one -> row(view, one)).toList();
-        return new Reply.Json(ReportJson.write(new SetAsideList(all.size(), rows)).encode());
+        return new Reply.Json(
+                JsonText.encode(ReportJson.write(new SetAsideList(all.size(), rows))));
     }
 
     private CompletionStage<Reply> read(ClusterMetadata view, SetAsideRequest.ReadSetAside read) {

@@ -17,6 +17,7 @@ import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -101,7 +102,9 @@ public final class TopicHandlers implements VerbTable.Feature {
                         user);
         return changes.admin()
                 .createEdited(topic)
-                .thenApply(matches -> new Reply.Json(JsonObject.of("matches", matches).encode()));
+                .thenApply(
+                        matches ->
+                                new Reply.Json(JsonText.encode(JsonObject.of("matches", matches))));
     }
 
     /** Replies when the next segment is open on its leader. An empty segment is kept. */

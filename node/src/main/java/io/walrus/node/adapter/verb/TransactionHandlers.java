@@ -23,6 +23,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
 import io.walrus.report.PartitionStatus;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -131,7 +132,7 @@ public final class TransactionHandlers implements VerbTable.Feature {
         return transactions
                 .abort(abort.number())
                 .thenApply(state -> JsonObject.of("state", state.name().toLowerCase(Locale.ROOT)))
-                .thenApply(json -> new Reply.Json(json.encode()));
+                .thenApply(json -> new Reply.Json(JsonText.encode(json)));
     }
 
     CompletionStage<PartitionStatus> status(TopicMetadata topic) {
@@ -184,13 +185,13 @@ public final class TransactionHandlers implements VerbTable.Feature {
 
     private static Reply replyOf(TransactionalProducer producer, boolean isPending) {
         return new Reply.Json(
-                JsonObject.of(
+                JsonText.encode(
+                        JsonObject.of(
                                 "producer",
                                 producer.producerId(),
                                 "epoch",
                                 producer.epoch(),
                                 "pending",
-                                isPending)
-                        .encode());
+                                isPending)));
     }
 }

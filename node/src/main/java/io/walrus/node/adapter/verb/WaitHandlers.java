@@ -16,6 +16,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.WatchCommand;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -118,6 +119,6 @@ public final class WaitHandlers implements VerbTable.Feature {
 
     private static Reply indexesOf(List<Found> found) {
         List<Integer> indexes = found.stream().map(Found::partition).distinct().sorted().toList();
-        return new Reply.Json(new JsonArray(indexes).encode());
+        return new Reply.Json(JsonText.encode(new JsonArray(indexes)));
     }
 }

@@ -13,6 +13,7 @@ import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -181,7 +182,8 @@ public final class AttachRun {
     }
 
     private Command step(String name, JsonObject fields) {
-        return new BackupCommand.Restore(fields.put("step", name).put("backup", id).toBuffer());
+        return new BackupCommand.Restore(
+                JsonText.toBuffer(fields.put("step", name).put("backup", id)));
     }
 
     private Reply call(Command command) {

@@ -10,6 +10,7 @@ import io.walrus.node.command.store.StoreContents.Cluster;
 import io.walrus.node.command.store.StoreContents.History;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.text.ByteSize;
+import io.walrus.text.JsonText;
 import java.time.Instant;
 import java.util.List;
 import picocli.CommandLine;
@@ -32,11 +33,11 @@ final class StoreListCommand extends Subcommand implements Runnable {
         List<Cluster> clusters = StoreContents.at(location, root().streams()).clusters();
         if (output.format() == OutputFormat.JSON) {
             root().writeLine(
-                            new JsonArray(
+                            JsonText.encode(
+                                    new JsonArray(
                                             clusters.stream()
                                                     .map(StoreListCommand::clusterJson)
-                                                    .toList())
-                                    .encode());
+                                                    .toList())));
             return;
         }
         TextTable table =

@@ -7,6 +7,7 @@ import io.walrus.protocol.HealthCode;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ReportJson.Required;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -140,7 +141,7 @@ public record NodeCondition(
                         waitingForUpgrade,
                         setAsideSegments,
                         warnings);
-        return ReportJson.write(report).encode();
+        return JsonText.encode(ReportJson.write(report));
     }
 
     public static NodeCondition fromJson(JsonObject json) {

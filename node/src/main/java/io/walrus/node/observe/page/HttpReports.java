@@ -21,6 +21,7 @@ import io.walrus.protocol.KafkaLag;
 import io.walrus.report.GroupReport;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ReportJson.Inline;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -113,7 +114,7 @@ public final class HttpReports {
     public CompletionStage<String> verdict(Predicate<String> visible, boolean isConfined) {
         return status.verdict()
                 .thenApply(verdict -> isConfined ? verdict.confined() : verdict)
-                .thenApply(verdict -> verdict.toJson(visible).encode());
+                .thenApply(verdict -> JsonText.encode(verdict.toJson(visible)));
     }
 
     /**
@@ -213,7 +214,7 @@ public final class HttpReports {
 
     /** The groups whose coordinator this node is. */
     public CompletionStage<String> groups() {
-        return status.groups().thenApply(groups -> new JsonArray(rows(groups)).encode());
+        return status.groups().thenApply(groups -> JsonText.encode(new JsonArray(rows(groups))));
     }
 
     private static List<JsonObject> rows(List<GroupReport> groups) {
@@ -233,7 +234,7 @@ public final class HttpReports {
 
     /** The Kafka consumer groups whose coordinator this node is, with their offsets and lag. */
     public CompletionStage<String> kafkaGroups() {
-        return lags.kafkaGroups().thenApply(groups -> new JsonArray(maps(groups)).encode());
+        return lags.kafkaGroups().thenApply(groups -> JsonText.encode(new JsonArray(maps(groups))));
     }
 
     private static List<Map<String, Object>> maps(List<KafkaLag> groups) {
@@ -332,10 +333,11 @@ public final class HttpReports {
     }
 
     private static String text(Record report) {
-        return ReportJson.writeCamelCase(report).encode();
+        return JsonText.encode(ReportJson.writeCamelCase(report));
     }
 
     private static String text(List<? extends Record> rows) {
-        return new JsonArray(rows.stream().map(ReportJson::writeCamelCase).toList()).encode();
+        return JsonText.encode(
+                new JsonArray(rows.stream().map(ReportJson::writeCamelCase).toList()));
     }
 }

@@ -1,6 +1,5 @@
 package io.walrus.node.observe.page;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.Reply;
@@ -8,6 +7,7 @@ import io.walrus.report.MetricsReport;
 import io.walrus.report.RebalanceReport;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ReportJson.Inline;
+import io.walrus.text.JsonText;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +36,8 @@ public record NodeLoad(
             throw new RefusedException(err);
         }
         var metrics =
-                ReportJson.read(new JsonObject(((Reply.Json) reply).text()), MetricsReport.class);
+                ReportJson.read(
+                        JsonText.parseObject(((Reply.Json) reply).text()), MetricsReport.class);
         return of(metrics.host(), metrics.rebalance());
     }
 

@@ -18,6 +18,7 @@ import io.walrus.report.MetricsReport;
 import io.walrus.report.MetricsReport.LogIndex;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ServerReport;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
@@ -120,7 +121,7 @@ public final class NodeReports {
         ClusterMetadata now = view.get();
         return now.topic(Partition.of(name).storedName())
                 .map(topic -> new StateReport(now, topic).build(name, counts, status))
-                .map(state -> ReportJson.write(state).encode());
+                .map(state -> JsonText.encode(ReportJson.write(state)));
     }
 
     /** How the cluster stands, as this node knows it. */
@@ -156,7 +157,7 @@ public final class NodeReports {
                         Optional.of(status.rebalancing()),
                         replicas.warnings(),
                         replicas.usage());
-        return translate(ReportJson.write(metrics).encode());
+        return translate(JsonText.encode(ReportJson.write(metrics)));
     }
 
     /**
@@ -187,7 +188,8 @@ public final class NodeReports {
             topics = shown.size();
             partitions = shown.stream().mapToLong(TopicMetadata::partitions).sum();
         }
-        return translate(ReportJson.write(verdict.report(visible, topics, partitions)).encode());
+        return translate(
+                JsonText.encode(ReportJson.write(verdict.report(visible, topics, partitions))));
     }
 
     /** Whether the topics are too numerous for a report to be built on an event loop. */
@@ -218,7 +220,7 @@ public final class NodeReports {
                 .map(TopicMetadata::name)
                 .filter(visible)
                 .forEach(names::add);
-        return names.encode();
+        return JsonText.encode(names);
     }
 
     /** What this server is. Only other nodes are told the id of its store. */
@@ -237,6 +239,6 @@ public final class NodeReports {
                         server.verbs(),
                         List.of("FOR"),
                         logins);
-        return ReportJson.write(hello).encode();
+        return JsonText.encode(ReportJson.write(hello));
     }
 }

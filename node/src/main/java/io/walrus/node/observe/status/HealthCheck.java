@@ -28,6 +28,7 @@ import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.Reply;
 import io.walrus.report.RebalanceReport;
 import io.walrus.text.HostPort;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -277,7 +278,7 @@ public final class HealthCheck {
             return down(node);
         }
         try {
-            NodeCondition condition = parser.apply(new JsonObject(json.text()));
+            NodeCondition condition = parser.apply(JsonText.parseObject(json.text()));
             return condition.id() == node.id()
                     ? condition
                     : NodeCondition.down(

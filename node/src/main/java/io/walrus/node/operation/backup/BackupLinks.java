@@ -12,6 +12,7 @@ import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -77,6 +78,6 @@ final class BackupLinks {
     }
 
     private static JsonObject jsonIn(Reply reply) {
-        return new JsonObject(((Reply.Json) reply).text());
+        return JsonText.parseObject(((Reply.Json) reply).text());
     }
 }

@@ -33,6 +33,7 @@ import io.walrus.node.task.Failures;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -114,7 +115,7 @@ public final class Restores {
         boolean isCompacted;
         boolean hasTransactions;
         try {
-            step = new JsonObject(request);
+            step = JsonText.parseObject(request);
             if ("reach".equals(step.getString("step"))) {
                 return reach(
                         step.getJsonArray("keys").stream()

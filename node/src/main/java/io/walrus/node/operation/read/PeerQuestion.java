@@ -1,6 +1,5 @@
 package io.walrus.node.operation.read;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.node.routing.peer.PeerLinks;
@@ -9,6 +8,7 @@ import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -68,7 +68,7 @@ public record PeerQuestion<T>(
                         segment.generation(),
                         offset,
                         count),
-                reply -> new JsonObject(((Reply.Json) reply).text()).getString("sha256"),
+                reply -> JsonText.parseObject(((Reply.Json) reply).text()).getString("sha256"),
                 digest -> true);
     }
 }

@@ -15,6 +15,7 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import io.walrus.text.JsonText;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -139,7 +140,7 @@ public final class PeerLinks {
     /** Asks a node for the sizes of its segments; the result is empty if it does not answer. */
     public CompletionStage<JsonObject> sizes(NodeMetadata node, String topic, long topicId) {
         return askBriefly(node, new PinnedCommand(topicId, 0, new Command.Sizes(topic)))
-                .thenApply(reply -> new JsonObject(jsonIn(reply).orElse("{}")))
+                .thenApply(reply -> JsonText.parseObject(jsonIn(reply).orElse("{}")))
                 .exceptionally(malformed -> new JsonObject());
     }
 

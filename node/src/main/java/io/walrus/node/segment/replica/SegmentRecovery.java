@@ -5,6 +5,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.text.JsonText;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -65,7 +66,7 @@ public record SegmentRecovery(long count, Replica source, CursorPosition cursor)
         }
 
         static Answer of(Replica replica, String json) {
-            var told = new JsonObject(json);
+            var told = JsonText.parseObject(json);
             return new Answer(
                     replica,
                     told.getLong("count"),

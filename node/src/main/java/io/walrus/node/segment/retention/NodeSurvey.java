@@ -1,6 +1,5 @@
 package io.walrus.node.segment.retention;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
@@ -16,6 +15,7 @@ import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
 import io.walrus.report.MetricsReport.Host;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -277,7 +277,7 @@ public final class NodeSurvey {
             others.remove(node);
             return;
         }
-        Host host = ReportJson.read(new JsonObject(json.get()), Host.class);
+        Host host = ReportJson.read(JsonText.parseObject(json.get()), Host.class);
         if (host.clockMillis().isPresent()) {
             clock.record(
                     node,

@@ -1,10 +1,10 @@
 package io.walrus.node.segment.scrub;
 
 import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonObject;
 import io.walrus.node.segment.tiering.ObjectPass;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.Optional;
 
 /**
@@ -30,7 +30,7 @@ record ScrubProgress(
     static ScrubProgress decode(String json, ClusterClock clock) {
         ScrubProgress saved;
         try {
-            saved = ReportJson.read(new JsonObject(json), ScrubProgress.class);
+            saved = ReportJson.read(JsonText.parseObject(json), ScrubProgress.class);
         } catch (DecodeException malformed) {
             return NONE;
         }
@@ -50,7 +50,7 @@ record ScrubProgress(
         var dated =
                 new ScrubProgress(
                         running, startedMillis + shift, last, finishedMillis + shift, objects);
-        return ReportJson.write(dated).encode();
+        return JsonText.encode(ReportJson.write(dated));
     }
 
     ScrubProgress started(ScrubPass pass, long nowMillis) {

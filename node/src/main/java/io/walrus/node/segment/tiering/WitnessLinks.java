@@ -1,7 +1,6 @@
 package io.walrus.node.segment.tiering;
 
 import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.RemoteCopy;
@@ -13,6 +12,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -96,7 +96,7 @@ public record WitnessLinks(
     private static boolean canUseStore(Reply health) {
         JsonArray faults =
                 health instanceof Reply.Json json
-                        ? new JsonObject(json.text()).getJsonArray("faults")
+                        ? JsonText.parseObject(json.text()).getJsonArray("faults")
                         : null;
         return faults != null
                 && IntStream.range(0, faults.size())
