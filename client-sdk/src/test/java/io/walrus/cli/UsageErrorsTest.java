@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.cli.output.ExitCode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
@@ -22,6 +23,31 @@ class UsageErrorsTest {
         assertThat(firstLine("topic lisd"))
                 .startsWith("walrus: unknown command 'lisd'; did you mean ")
                 .contains("list");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            value = {
+                "topic create t --retention 7d | --keep-age",
+                "topic retention t --retention.ms=1 | --keep-age",
+                "cluster retention --ttl 7d | --keep-age",
+                "topic create t --retention-bytes 1 | --keep-bytes",
+                "topic create t --max-msgs 1 | --keep-entries",
+                "topic create t --keep-aeg 7d | --keep-age",
+                "topic create t --replication-factor 3 | --replicas",
+                "snapshot prune d --retention 7d | --keep-within",
+                "topic delete t --force | --yes",
+                "register t --retention 7d | 'walrus topic retention TOPIC --keep-age'"
+            })
+    void guessedOptionLeadsToTheRealOne(String line, String meant) {
+        assertThat(firstLine(line)).endsWith("; did you mean " + meant + "?");
+    }
+
+    @Test
+    void optionThatOnlyStartsAlikeIsNotSuggested() {
+        assertThat(firstLine("topic create t --region eu")).doesNotContain("did you mean");
     }
 
     @Test

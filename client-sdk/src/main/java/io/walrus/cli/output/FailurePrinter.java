@@ -69,16 +69,27 @@ public final class FailurePrinter
         if (!(failure instanceof CommandLine.UnmatchedArgumentException unmatched)) {
             return failure.getMessage();
         }
-        String came = unmatched.getUnmatched().get(0);
-        // What begins otherwise is seldom what was meant.
-        List<String> suggestions =
-                unmatched.getSuggestions().stream()
-                        .filter(one -> one.regionMatches(0, came, 0, 1))
-                        .toList();
+        List<String> suggestions = suggestions(unmatched);
         return unmatched(failure.getCommandLine(), unmatched)
                 + (suggestions.isEmpty()
                         ? ""
                         : "; did you mean " + String.join(" or ", suggestions) + "?");
+    }
+
+    private static List<String> suggestions(CommandLine.UnmatchedArgumentException unmatched) {
+        String came = unmatched.getUnmatched().get(0);
+        List<String> options =
+                came.startsWith("-")
+                        ? OptionGuesses.of(came, unmatched.getCommandLine().getCommandSpec())
+                        : List.of();
+        if (!options.isEmpty()) {
+            return options;
+        }
+        // What begins otherwise is seldom what was meant.
+        int sameChars = came.startsWith("--") ? Math.min(came.length(), "--abc".length()) : 1;
+        return unmatched.getSuggestions().stream()
+                .filter(one -> one.regionMatches(0, came, 0, sameChars))
+                .toList();
     }
 
     private static String unmatched(
