@@ -34,8 +34,7 @@ public final class NodeMain {
         if (args.length > 0 && args[0].equals("node")) {
             // Building the other commands would take a sixth of the node's startup time.
             Object node =
-                    NodeCommands.node(
-                            environment, streams, System.out, System.err, StartFailure::explain);
+                    NodeCommands.node(environment, System.out, System.err, StartFailure::explain);
             System.exit(WalrusCommandLine.runOnly(streams, args, node));
         }
         System.exit(

@@ -110,7 +110,11 @@ abstract class AclChangeCommand extends PolicyChangeCommand {
         @Override
         public void run() {
             List<Policy.Rule> acls = removesAll ? aclsOfUsers() : acls();
-            Plan plan = planToRemove(calls().removals(acls));
+            Plan plan =
+                    planToRemove(
+                            calls().removals(acls),
+                            "removes %s of %s"
+                                    .formatted(count(acls.size()), String.join(", ", users)));
             if (plan.existing() == 0) {
                 throw refused(
                         "no ACL matches these options exactly, so nothing was removed; see 'walrus acl list'");

@@ -9,16 +9,20 @@ import io.walrus.report.ReportJson;
 import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import picocli.CommandLine.Mixin;
 
 /** A command that tries its change first, so that it can warn and ask before anything is stored. */
 @SuppressWarnings("NullAway.Init") // picocli sets the fields.
 abstract class PolicyChangeCommand extends PolicyCommand implements Runnable {
-    private static final String LOCKOUT = "takes away your own right to manage users and ACLs";
+    private static final String LOCKOUT =
+            "takes away your own right to manage users and ACLs, which only another administrator can give back";
 
-    /** A change that the node would accept. */
-    record Plan(List<Policy.Change> requests, Policy.Effects effects) {
+    /**
+     * A change that the node would accept.
+     *
+     * @param removal what a person must agree to; it completes a sentence that starts with "This"
+     */
+    record Plan(List<Policy.Change> requests, Policy.Effects effects, Optional<String> removal) {
         int existing() {
             return effects.existing();
         }
@@ -27,17 +31,18 @@ abstract class PolicyChangeCommand extends PolicyCommand implements Runnable {
     @Mixin private ChangeOptions options;
 
     final Plan planToSet(Policy policy) {
-        return plan(List.of(new Policy.Change(policy, Policy.EMPTY, false)));
+        return plan(List.of(new Policy.Change(policy, Policy.EMPTY, false)), Optional.empty());
     }
 
-    final Plan planToRemove(List<Policy> batches) {
+    final Plan planToRemove(List<Policy> batches, String removal) {
         return plan(
                 batches.stream()
                         .map(batch -> new Policy.Change(Policy.EMPTY, batch, false))
-                        .toList());
+                        .toList(),
+                Optional.of(removal));
     }
 
-    private Plan plan(List<Policy.Change> requests) {
+    private Plan plan(List<Policy.Change> requests, Optional<String> removal) {
         PolicyCalls calls = calls();
         List<Policy.Effects> all =
                 requests.stream()
@@ -48,7 +53,8 @@ abstract class PolicyChangeCommand extends PolicyCommand implements Runnable {
                 new Policy.Effects(
                         all.stream().mapToInt(Policy.Effects::existing).sum(),
                         all.stream().anyMatch(Policy.Effects::locksOut),
-                        all.stream().flatMap(one -> one.warnings().stream()).toList()));
+                        all.stream().flatMap(one -> one.warnings().stream()).toList()),
+                removal);
     }
 
     /** Stores the change and prints {@code done}, unless this is a dry run. */
@@ -61,9 +67,7 @@ abstract class PolicyChangeCommand extends PolicyCommand implements Runnable {
      */
     final void apply(Plan plan, String done, Optional<String> password) {
         ChangeOptions.warn(root(), plan.effects().warnings().stream());
-        if (plan.effects().locksOut()) {
-            confirmLockout();
-        }
+        confirm(plan);
         JsonObject json = ReportJson.write(plan.effects()).put("dry_run", options.isDryRun());
         if (options.isDryRun()) {
             root().writeLine(
@@ -84,21 +88,16 @@ abstract class PolicyChangeCommand extends PolicyCommand implements Runnable {
         }
     }
 
-    private void confirmLockout() {
-        if (options.asks(root())) {
-            options.confirm(
-                    root(),
-                    Stream.of(
-                            "This change "
-                                    + LOCKOUT
-                                    + ". Only another administrator can undo it."));
-        } else {
-            require(
-                    options.isConfirmed() || options.isDryRun(),
-                    "nothing was changed, because this change "
-                            + LOCKOUT
-                            + "; make sure that another administrator can log in, and add --yes");
+    private void confirm(Plan plan) {
+        boolean locksOut = plan.effects().locksOut();
+        if (locksOut && !options.isDryRun()) {
+            options.confirmation().requireOfScript(spec(), LOCKOUT);
+        }
+        if (locksOut) {
             root().note("warning: this change " + LOCKOUT);
+        }
+        if (locksOut || plan.removal().isPresent()) {
+            options.confirm(root(), plan.removal().stream().map(effect -> "This " + effect + "."));
         }
     }
 

@@ -113,7 +113,7 @@ public final class QuotaCommand extends Subcommand.Parent {
                     quotas.size() > 1
                             ? subject()
                             : "the %s limit in %s".formatted(directionOf(quotas.get(0)), subject());
-            Plan plan = planToRemove(List.of(Policy.ofQuotas(quotas)));
+            Plan plan = planToRemove(List.of(Policy.ofQuotas(quotas)), "removes " + what);
             if (plan.existing() == 0) {
                 throw refused(what + " is not set; see 'walrus quota list'");
             }

@@ -137,7 +137,11 @@ public final class UserCommand extends Subcommand.Parent {
         @Override
         public void run() {
             var user = new Policy.User(userName(name), Optional.empty(), Map.of());
-            Plan plan = planToRemove(List.of(Policy.ofUsers(List.of(user))));
+            Plan plan =
+                    planToRemove(
+                            List.of(Policy.ofUsers(List.of(user))),
+                            "permanently deletes the user '%s' and ends its logins"
+                                    .formatted(name));
             if (plan.existing() == 0) {
                 throw refused(
                         "there is no user '%s'; 'walrus user list' shows the users"

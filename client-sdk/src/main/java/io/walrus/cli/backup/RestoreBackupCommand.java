@@ -1,6 +1,7 @@
 package io.walrus.cli.backup;
 
 import io.walrus.cli.backup.BackupManifest.Part;
+import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.FrameLimit;
@@ -17,6 +18,7 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -85,6 +87,8 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
                     "Abandon the cluster's unfinished restore, and delete what it has copied.")
     private boolean aborts;
 
+    @Mixin private Confirmation confirmation;
+
     @Override
     public void run() {
         RestoredTopics chosen = chosenTopics();
@@ -121,6 +125,7 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
     }
 
     private void abort(WalrusCommand root) {
+        confirmation.ask(root, "deletes everything that an unfinished restore has copied");
         ServerConnection connection = connect();
         FrameLimit limit = FrameLimit.of(connection.call(new Command.Hello()));
         try (var calls = new BackupCalls(connection, limit)) {

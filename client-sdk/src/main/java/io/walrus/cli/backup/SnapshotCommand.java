@@ -2,6 +2,7 @@ package io.walrus.cli.backup;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.Subcommand;
 import io.walrus.cli.input.DurationConverter;
 import io.walrus.cli.input.Limits;
@@ -133,11 +134,7 @@ final class SnapshotCommand extends Subcommand.Parent {
         @Option(names = "--dry-run", description = "Only show what would be deleted.")
         private boolean isDryRun;
 
-        @Option(
-                names = "--yes",
-                description =
-                        "Confirm the deletion, which cannot be undone. This option is required without --dry-run.")
-        private boolean isMeant;
+        @Mixin private Confirmation confirmation;
 
         void checkOptions() {}
 
@@ -147,32 +144,52 @@ final class SnapshotCommand extends Subcommand.Parent {
         public void run() {
             String dir = BucketArgument.locationOf(spec(), path);
             checkOptions();
-            if (!isMeant && !isDryRun) {
-                throw usageError(
-                        "this permanently deletes snapshots; add --dry-run to see which, or --yes to confirm");
+            if (!isDryRun) {
+                confirmation.requireOfScript(spec(), "permanently deletes snapshots");
             }
+            try {
+                delete(dir, !isDryRun && confirmation.asks(root()) ? confirmed(dir) : null);
+            } catch (IOException failure) {
+                throw new CliFailure(
+                        ExitCode.REFUSED,
+                        "cannot prune %s: %s; the remaining snapshots are still usable"
+                                .formatted(dir, DirectoryStore.reasonOf(failure)));
+            }
+        }
+
+        /** Holds no lock while it waits for the answer, so that backups continue. */
+        private List<Integer> confirmed(String dir) throws IOException {
+            List<Integer> numbers;
+            try (var location = BackupLocation.open(dir, root().streams());
+                    var directory = BackupDirectory.forListing(location)) {
+                numbers = choose(new PruneRun(directory, root().streams()));
+            }
+            if (!numbers.isEmpty()) {
+                confirmation.ask(
+                        root(),
+                        "permanently deletes %s of %s"
+                                .formatted(BackupManifest.named(numbers), dir));
+            }
+            return numbers;
+        }
+
+        private void delete(String dir, @Nullable List<Integer> confirmed) throws IOException {
             try (var location = BackupLocation.open(dir, root().streams());
                     var directory =
                             isDryRun
                                     ? BackupDirectory.forReading(location)
                                     : BackupDirectory.forPruning(location)) {
                 var run = new PruneRun(directory, root().streams());
-                List<Integer> numbers = choose(run);
+                List<Integer> numbers = confirmed == null ? choose(run) : confirmed;
                 int kept = directory.numbers().size() - numbers.size();
                 long freed = run.delete(numbers, isDryRun);
+                String result =
+                        isDryRun
+                                ? "Would delete %s, keep %d and free %s."
+                                : "Deleted %s, kept %d and freed %s.";
                 root().writeLine(
-                                (isDryRun
-                                                ? "Would delete %s, keep %d and free %s."
-                                                : "Deleted %s, kept %d and freed %s.")
-                                        .formatted(
-                                                BackupManifest.named(numbers),
-                                                kept,
-                                                ByteSize.text(freed)));
-            } catch (IOException failure) {
-                throw new CliFailure(
-                        ExitCode.REFUSED,
-                        "cannot prune %s: %s; the remaining snapshots are still usable"
-                                .formatted(dir, DirectoryStore.reasonOf(failure)));
+                                result.formatted(
+                                        BackupManifest.named(numbers), kept, ByteSize.text(freed)));
             }
         }
     }
@@ -267,6 +284,8 @@ final class SnapshotCommand extends Subcommand.Parent {
                 description = "The locks to remove. Without any, the command only lists them.")
         private List<String> names = new ArrayList<>();
 
+        @Mixin private Confirmation confirmation;
+
         @Override
         public void run() {
             String dir = BucketArgument.locationOf(spec(), path);
@@ -278,6 +297,9 @@ final class SnapshotCommand extends Subcommand.Parent {
                 } else if (names.isEmpty()) {
                     list(bucket.locks(), dir);
                 } else {
+                    confirmation.ask(
+                            root(),
+                            "removes the locks, which can damage the backup if their processes are still running");
                     bucket.unlock(names);
                     root().writeLine("Removed " + String.join(", ", names) + ".");
                 }

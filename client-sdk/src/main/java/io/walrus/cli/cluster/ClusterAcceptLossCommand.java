@@ -1,5 +1,6 @@
 package io.walrus.cli.cluster;
 
+import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
@@ -9,6 +10,7 @@ import io.walrus.report.MissingSegments;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -35,8 +37,7 @@ final class ClusterAcceptLossCommand extends ServerCommand implements Runnable {
             description = "Show what would be given up, without changing anything.")
     private boolean isDryRun;
 
-    @Option(names = "--yes", description = "Do not ask for confirmation.")
-    private boolean isConfirmed;
+    @Mixin private Confirmation confirmation;
 
     @Override
     public void run() {
@@ -89,10 +90,7 @@ final class ClusterAcceptLossCommand extends ServerCommand implements Runnable {
             root.note("This was a dry run, so nothing was given up.");
             return;
         }
-        if (!isConfirmed) {
-            String segments = counted(request.segmentsMax());
-            confirm("give up " + segments, "gives up " + segments, "nothing was given up");
-        }
+        confirmation.require(spec(), "permanently gives up " + counted(request.segmentsMax()));
         root.note("Gave up " + counted(ask(connection, request).count()) + ".");
     }
 

@@ -1,6 +1,7 @@
 package io.walrus.cli.cluster;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
@@ -46,8 +47,7 @@ final class ClusterUpgradeCommand extends ServerCommand implements Runnable {
             description = "Show what the upgrade would do, without changing anything.")
     private boolean isDryRun;
 
-    @Option(names = "--yes", description = "Do not ask for confirmation.")
-    private boolean isConfirmed;
+    @Mixin private Confirmation confirmation;
 
     @Override
     public void run() {
@@ -176,12 +176,7 @@ final class ClusterUpgradeCommand extends ServerCommand implements Runnable {
             root.note("This was a dry run, so nothing was changed.");
             return false;
         }
-        if (!isConfirmed) {
-            confirm(
-                    "move to feature level " + target,
-                    "moves the cluster to feature level " + target,
-                    "nothing was changed");
-        }
+        confirmation.require(spec(), "permanently moves the cluster to feature level " + target);
         connection.call(new Command.Upgrade(target));
         root.note("The cluster is now at feature level " + target + ".");
         return true;

@@ -1,5 +1,6 @@
 package io.walrus.cli.cluster;
 
+import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.protocol.Command;
@@ -7,6 +8,7 @@ import io.walrus.protocol.Reply;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code walrus node leave}. */
@@ -35,9 +37,15 @@ public final class NodeLeaveCommand extends ServerCommand implements Runnable {
                     "Leave even if some entries become unreadable as a result, which may leave committed transactions incomplete.")
     private boolean force;
 
+    @Mixin private Confirmation confirmation;
+
     @Override
     public void run() {
         ServerConnection connection = connectToOneNode();
+        confirmation.ask(
+                root(),
+                "permanently removes the node from its cluster and stops it"
+                        + (force ? ", even if that loses entries" : ""));
         String left = "";
         int failures = 0;
         while (connection.ask(new Command.Leave(force)) instanceof Reply.Err err) {

@@ -1,8 +1,10 @@
 package io.walrus.cli.cluster;
 
+import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.protocol.Command;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -24,8 +26,14 @@ public final class NodeRemoveCommand extends ServerCommand implements Runnable {
             description = "Remove the node even if this loses entries that no other node holds.")
     private boolean force;
 
+    @Mixin private Confirmation confirmation;
+
     @Override
     public void run() {
+        confirmation.ask(
+                root(),
+                "permanently removes node %d from the cluster%s"
+                        .formatted(node, force ? ", even if that loses entries" : ""));
         connect().call(new Command.Remove(node, force));
         root().note("Removed node " + node + " from the cluster.");
         if (force) {

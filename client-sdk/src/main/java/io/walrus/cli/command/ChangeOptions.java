@@ -1,11 +1,11 @@
 package io.walrus.cli.command;
 
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.Confirmation;
 import io.walrus.cli.output.ExitCode;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -22,22 +22,14 @@ public final class ChangeOptions {
                     "Show what would be removed and which guarantees would end, without changing anything.")
     private boolean isDryRun;
 
-    @Option(
-            names = "--yes",
-            description = "Confirm the change, instead of being asked at a terminal.")
-    private boolean isConfirmed;
+    @Mixin private Confirmation confirmation;
 
     public boolean isDryRun() {
         return isDryRun;
     }
 
-    public boolean isConfirmed() {
-        return isConfirmed;
-    }
-
-    /** Whether a person will be asked before anything is lost. */
-    public boolean asks(WalrusCommand root) {
-        return !isConfirmed && !isDryRun && root.streams().inIsTerminal();
+    public Confirmation confirmation() {
+        return confirmation;
     }
 
     /** Like {@link #allows(WalrusCommand, List)}, and also prints the result of a dry run. */
@@ -84,10 +76,8 @@ public final class ChangeOptions {
 
     /** If a person is to be asked, shows these lines, and fails unless the answer is yes. */
     public void confirm(WalrusCommand root, Stream<String> removals) {
-        if (asks(root)
-                && !Confirmation.isGiven(
-                        root.streams(), String.join(System.lineSeparator(), limited(removals)))) {
-            throw new CliFailure(ExitCode.REFUSED, "nothing was changed");
+        if (!isDryRun) {
+            confirmation.ask(root, limited(removals));
         }
     }
 

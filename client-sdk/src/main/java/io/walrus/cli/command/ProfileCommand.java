@@ -171,7 +171,10 @@ public final class ProfileCommand extends Subcommand.Parent {
     }
 
     @Command(name = "delete", description = "Delete a profile.", mixinStandardHelpOptions = true)
-    void delete(@Parameters(paramLabel = "NAME", description = NAME) String name) {
+    void delete(
+            @Parameters(paramLabel = "NAME", description = NAME) String name,
+            @Mixin Confirmation confirmation) {
+        confirmation.ask(root(), "permanently deletes profile " + name);
         boolean wasCurrent = isCurrent(name);
         if (wasCurrent) {
             profiles().setCurrent(null);

@@ -1,8 +1,5 @@
 package io.walrus.cli.command;
 
-import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.Confirmation;
-import io.walrus.cli.output.ExitCode;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
@@ -37,21 +34,5 @@ public abstract class Subcommand {
     /** Returns the exception for an invalid command line, which leads to exit code 2. */
     public final CommandLine.ParameterException usageError(String message) {
         return new CommandLine.ParameterException(commandLine(), message);
-    }
-
-    /**
-     * Asks the user at a terminal before a permanent change. A script is told to add {@code --yes}.
-     *
-     * @param action completes "add --yes to"
-     * @param effect completes "This"
-     * @param declined the error message if the user declines
-     */
-    protected final void confirm(String action, String effect, String declined) {
-        if (!root().streams().inIsTerminal()) {
-            throw usageError("nothing was changed; add --yes to " + action);
-        }
-        if (!Confirmation.isGiven(root().streams(), "This " + effect + " and cannot be undone.")) {
-            throw new CliFailure(ExitCode.REFUSED, declined);
-        }
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.cli.cursor;
 
+import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
@@ -9,7 +10,6 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /** {@code walrus cursor delete TOPIC CURSOR}. */
 @CommandLine.Command(
@@ -22,20 +22,14 @@ import picocli.CommandLine.Option;
 final class CursorDeleteCommand extends ServerCommand implements Runnable {
     @Mixin private CursorName names;
 
-    @Option(
-            names = "--yes",
-            description = "Confirm the deletion, which cannot be undone. This option is required.")
-    private boolean isConfirmed;
+    @Mixin private Confirmation confirmation;
 
     @Override
     public void run() {
         Command.Cursor cursor = names.check(commandLine());
         String name = cursor.name();
-        if (!isConfirmed) {
-            throw usageError(
-                    "this permanently deletes cursor %s of %s; add --yes to confirm"
-                            .formatted(name, names.topic()));
-        }
+        confirmation.require(
+                spec(), "permanently deletes cursor %s of %s".formatted(name, names.topic()));
         ServerConnection connection = connect();
         TopicPartitions partitions = TopicPartitions.of(connection, cursor.topic());
         if (partitions.names().stream()

@@ -1,5 +1,6 @@
 package io.walrus.cli.cursor;
 
+import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
@@ -9,6 +10,7 @@ import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code walrus cursor skip TOPIC [POSITION]}. */
@@ -35,6 +37,8 @@ final class CursorSkipCommand extends ServerCommand implements Runnable {
                             + " such as -1h. Default: the next entry that still exists.")
     private String text;
 
+    @Mixin private Confirmation confirmation;
+
     @Override
     public void run() {
         CommandLine command = commandLine();
@@ -45,6 +49,10 @@ final class CursorSkipCommand extends ServerCommand implements Runnable {
         if (word != null) {
             word.checkAppliesTo(partitions);
         }
+        confirmation.ask(
+                root(),
+                "moves the shared cursor of %s forward, so 'walrus get' will never return the skipped entries"
+                        .formatted(topic));
         partitions
                 .states(connection)
                 .forEach(

@@ -1,10 +1,10 @@
 package io.walrus.cli.group;
 
+import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /** {@code walrus group delete TOPIC GROUP}. */
 @CommandLine.Command(
@@ -20,10 +20,7 @@ final class GroupDeleteCommand extends ServerCommand implements Runnable {
 
     @Mixin private KafkaOption kafka;
 
-    @Option(
-            names = "--yes",
-            description = "Confirm the deletion, which cannot be undone. This option is required.")
-    private boolean isMeant;
+    @Mixin private Confirmation confirmation;
 
     @Override
     public void run() {
@@ -32,9 +29,7 @@ final class GroupDeleteCommand extends ServerCommand implements Runnable {
         } else {
             group.check(commandLine());
         }
-        if (!isMeant) {
-            throw usageError("this permanently deletes " + group + "; add --yes to confirm");
-        }
+        confirmation.require(spec(), "permanently deletes " + group);
         ServerConnection connection = connect();
         // Without the option, a repeated deletion of a work queue must spare a Kafka group of its
         // name.

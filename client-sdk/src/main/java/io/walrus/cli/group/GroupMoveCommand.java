@@ -1,5 +1,6 @@
 package io.walrus.cli.group;
 
+import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
@@ -38,11 +39,7 @@ final class GroupMoveCommand extends ServerCommand implements Runnable {
                     "The next entry to deliver: offset:N, beginning, end, or a time such as -1h.")
     private String text;
 
-    @Option(
-            names = "--yes",
-            description =
-                    "Confirm the move, which discards the group's progress. This option or --dry-run is required.")
-    private boolean isConfirmed;
+    @Mixin private Confirmation confirmation;
 
     @Option(
             names = "--dry-run",
@@ -58,10 +55,10 @@ final class GroupMoveCommand extends ServerCommand implements Runnable {
         CommandLine command = commandLine();
         group.checkTopic(command);
         PlaceParser place = PlaceParser.parseUnambiguous(command, "POSITION", text);
-        if (!isConfirmed && !isTrial) {
-            throw usageError(
-                    "this discards the progress of %s; add --yes to confirm, or --dry-run to see the positions"
-                            .formatted(group));
+        if (!isTrial) {
+            confirmation.require(
+                    spec(),
+                    "discards the progress of %s, and moves it to %s".formatted(group, text));
         }
         ServerConnection connection = connect();
         kafka.find(command, connection, group)

@@ -50,10 +50,9 @@ final class TopicTrim {
     void run(ServerCommand command, PlaceParser place, UnaryOperator<String> removed) {
         String name = partition.select(command.commandLine(), topic);
         WalrusCommand root = command.root();
-        if (!review.isConfirmed() && !review.isDryRun() && !review.asks(root)) {
-            throw command.usageError(
-                    "this permanently removes %s; add --yes to confirm, or --dry-run to count them"
-                            .formatted(removed.apply(name)));
+        if (!review.isDryRun()) {
+            review.confirmation()
+                    .requireOfScript(command.spec(), "permanently removes " + removed.apply(name));
         }
 
         ServerConnection connection = command.connect();

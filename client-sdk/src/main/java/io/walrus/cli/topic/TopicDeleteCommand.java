@@ -1,5 +1,6 @@
 package io.walrus.cli.topic;
 
+import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
@@ -11,7 +12,7 @@ import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code walrus topic delete TOPIC…}. */
@@ -23,10 +24,7 @@ final class TopicDeleteCommand extends ServerCommand implements Runnable {
     @Parameters(arity = "1..*", paramLabel = "TOPIC", description = "The names of the topics.")
     private List<String> topics;
 
-    @Option(
-            names = "--yes",
-            description = "Confirm the deletion, which cannot be undone. This option is required.")
-    private boolean isMeant;
+    @Mixin private Confirmation confirmation;
 
     @Override
     public void run() {
@@ -34,12 +32,8 @@ final class TopicDeleteCommand extends ServerCommand implements Runnable {
         for (String topic : topics) {
             commands.add(new Command.Delete(WalrusCommand.topic(commandLine(), topic)));
         }
-        if (!isMeant) {
-            throw usageError(
-                    "this permanently deletes every entry of "
-                            + String.join(", ", topics)
-                            + "; add --yes to confirm");
-        }
+        confirmation.require(
+                spec(), "permanently deletes every entry of " + String.join(", ", topics));
         ServerConnection connection = connect();
         for (int i = 0; i < commands.size(); i++) {
             if (connection.ask(commands.get(i)) instanceof Reply.Err err) {

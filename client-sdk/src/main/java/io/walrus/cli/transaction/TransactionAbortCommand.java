@@ -5,6 +5,7 @@ import static io.walrus.cli.transaction.TransactionReplies.idOf;
 import static io.walrus.cli.transaction.TransactionReplies.requireComplete;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
@@ -20,7 +21,6 @@ import java.util.Comparator;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /** {@code walrus transaction abort TRANSACTION}. */
 @CommandLine.Command(
@@ -35,8 +35,7 @@ final class TransactionAbortCommand extends ServerCommand implements Runnable {
     @Mixin private FormatOption output;
     @Mixin private TransactionName name;
 
-    @Option(names = "--yes", description = "Do not ask for confirmation.")
-    private boolean isConfirmed;
+    @Mixin private Confirmation confirmation;
 
     @Override
     public void run() {
@@ -47,12 +46,7 @@ final class TransactionAbortCommand extends ServerCommand implements Runnable {
         long number = found.number();
         String subject = "transaction %d of %s".formatted(number, idOf(found));
         if (found.state().equals("open")) {
-            if (!isConfirmed) {
-                confirm(
-                        "abort " + subject,
-                        "discards all changes of " + subject,
-                        "nothing was aborted");
-            }
+            confirmation.require(spec(), "permanently discards all changes of " + subject);
         }
         // The number protects a later transaction that the producer has begun meanwhile.
         JsonObject reply = ask(connection, new TransactionCommand.Abort(number));

@@ -31,7 +31,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -261,24 +260,16 @@ public final class SetAsideCommand extends Subcommand.Parent {
                 root().note("This was a dry run, so nothing was deleted.");
                 return;
             }
-            confirm();
+            change.confirmation()
+                    .require(
+                            spec(),
+                            "permanently deletes what may be the only copy of these entries");
             for (Copy copy : copies) {
                 connection.call(
                         new SetAsideRequest.DeleteSetAside(
                                 copy.name(), copy.segment(), copy.generation()));
             }
             root().note("Deleted the set-aside entries of %s.".formatted(topic));
-        }
-
-        private void confirm() {
-            if (!change.isConfirmed() && !change.asks(root())) {
-                throw usageError(
-                        "nothing was changed; add --yes to delete these entries permanently");
-            }
-            change.confirm(
-                    root(),
-                    Stream.of(
-                            "This may be the only copy of these entries, and deleting it cannot be undone."));
         }
     }
 

@@ -46,7 +46,7 @@ final class NodeArchiveTraining {
         WalrusCommandLine.runOnly(
                 streams,
                 new String[] {"node", "--node-id", "1", "--print-config"},
-                NodeCommands.node(Map.of(), streams, silent, silent, (failure, options) -> ""));
+                NodeCommands.node(Map.of(), silent, silent, (failure, options) -> ""));
         Vertx vertx = ProcessVertx.create(Duration.ofNanos(1));
         try {
             exercise(vertx, Path.of(arguments[1]));

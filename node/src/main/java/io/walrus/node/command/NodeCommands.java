@@ -26,7 +26,7 @@ public final class NodeCommands {
             PrintStream err,
             BiFunction<Throwable, NodeOptions, String> explanation) {
         return new Object[] {
-            node(environment, streams, out, err, explanation),
+            node(environment, out, err, explanation),
             new DevCommand(environment, streams, err),
             new WalCommand(out, err),
             new StoreCommand(),
@@ -39,11 +39,10 @@ public final class NodeCommands {
     /** The {@code node} command alone, with its subcommands. */
     public static Object node(
             Map<String, String> environment,
-            CliStreams streams,
             PrintStream out,
             PrintStream err,
             BiFunction<Throwable, NodeOptions, String> explanation) {
         return NodeCommand.withSubcommands(environment, out, err, explanation)
-                .addSubcommand(new NodeRecoverCommand(streams, out, err));
+                .addSubcommand(new NodeRecoverCommand(out, err));
     }
 }

@@ -1,24 +1,24 @@
 package io.walrus.node.command;
 
-import io.walrus.cli.CliStreams;
+import io.walrus.cli.command.Confirmation;
 import io.walrus.metadata.codec.MetadataFormatException;
 import io.walrus.metadata.raft.MetadataStartException;
 import io.walrus.node.assembly.directory.ClusterRecovery;
 import io.walrus.node.assembly.directory.RecoverySummary;
 import io.walrus.node.assembly.options.NodeOption;
 import io.walrus.node.assembly.options.OptionValues;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
 
 /** {@code walrus node recover}: turns the directory of a stopped node into a cluster of one. */
 @Command(
@@ -36,6 +36,7 @@ final class NodeRecoverCommand implements Callable<Integer> {
     private static final int MISUSED = 2;
 
     @ParentCommand private NodeCommand node;
+    @Spec private CommandSpec spec;
 
     @Option(
             names = "--data-dir",
@@ -62,15 +63,13 @@ final class NodeRecoverCommand implements Callable<Integer> {
                     "Let the recovered cluster delete the former cluster's objects in the object store when they expire. By default, it only reads them.")
     private boolean adoptsObjects;
 
-    @Option(names = "--yes", description = "Do not ask for confirmation.")
-    private boolean isConfirmed;
+    @Mixin private Confirmation confirmation;
 
-    private final CliStreams streams;
     private final PrintStream out;
     private final PrintStream err;
 
-    NodeRecoverCommand(CliStreams streams, PrintStream out, PrintStream err) {
-        this.streams = streams;
+    NodeRecoverCommand(PrintStream out, PrintStream err) {
+
         this.out = out;
         this.err = err;
     }
@@ -100,12 +99,8 @@ final class NodeRecoverCommand implements Callable<Integer> {
         if (isDryRun) {
             return end(0, "this was a dry run, so nothing was changed");
         }
-        if (!isConfirmed && !streams.inIsTerminal()) {
-            return end(MISUSED, "nothing was changed. Add --yes to recover the cluster as shown");
-        }
-        if (!isConfirmed && !confirms()) {
-            return end(FAILED, "expected the answer 'yes', so nothing was changed");
-        }
+        confirmation.require(
+                spec, "permanently gives up the other nodes, and recovers the cluster as shown");
         Path setAside = recovery.apply();
         out.printf(
                 "%nNode %d is now the only member of cluster %s.%n"
@@ -115,15 +110,6 @@ final class NodeRecoverCommand implements Callable<Integer> {
                 recovery.member().nodeId(), recovery.plan().recovered().clusterId(), setAside);
         out.flush();
         return 0;
-    }
-
-    private boolean confirms() throws IOException {
-        err.print("Type 'yes' to give up the other nodes and recover the cluster: ");
-        err.flush();
-        String answer =
-                new BufferedReader(new InputStreamReader(streams.in(), StandardCharsets.UTF_8))
-                        .readLine();
-        return answer != null && answer.strip().equalsIgnoreCase("yes");
     }
 
     private int end(int exitCode, String message) {

@@ -1,9 +1,11 @@
 package io.walrus.node.command.store;
 
+import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.protocol.Command;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code walrus store claim}. */
@@ -22,20 +24,17 @@ final class StoreClaimCommand extends ServerCommand implements Runnable {
                     "Take over the earlier objects, and delete them when they expire. Use this only if the other cluster no longer exists, or has already run this command without the option.")
     private boolean adopts;
 
-    @Option(names = "--yes", description = "Do not ask for confirmation.")
-    private boolean isConfirmed;
+    @Mixin private Confirmation confirmation;
 
     @Override
     public void run() {
         ServerConnection connection = connect();
-        if (!isConfirmed) {
-            confirm(
-                    "give the cluster a new name in the object store",
-                    adopts
-                            ? "lets this cluster delete objects that any other copy of it needs"
-                            : "lets the other cluster delete this one's offloaded history",
-                    "nothing was changed");
-        }
+        confirmation.require(
+                spec(),
+                "permanently gives the cluster a new name in the object store, and "
+                        + (adopts
+                                ? "lets it delete objects that any other copy of it needs"
+                                : "lets the other cluster delete this one's offloaded history"));
         connection.call(new Command.ClaimStore(adopts));
         root().note(
                         "The cluster has a new name in the object store, and "
