@@ -11,6 +11,7 @@ import com.alipay.sofa.jraft.util.JRaftServiceLoader;
 import com.alipay.sofa.jraft.util.SPI;
 import io.walrus.metadata.raft.transport.PortNodeOptions;
 import io.walrus.metadata.raft.transport.PortRpcClient;
+import io.walrus.metadata.raft.transport.RaftMessages;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -34,7 +35,12 @@ public final class PortRpcFactory implements RaftRpcFactory {
 
     private final Optional<RaftRpcFactory> other = findOther();
 
-    public PortRpcFactory() {}
+    public PortRpcFactory() {
+        // Walrus does not check the messages of another transport, so the warning applies to those.
+        if (other.isEmpty()) {
+            RaftMessages.filterWarning();
+        }
+    }
 
     @Override
     public void registerProtobufSerializer(String className, Object... args) {

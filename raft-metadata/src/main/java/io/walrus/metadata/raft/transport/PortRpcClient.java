@@ -7,7 +7,6 @@ import com.alipay.sofa.jraft.error.RemotingException;
 import com.alipay.sofa.jraft.option.RpcOptions;
 import com.alipay.sofa.jraft.rpc.InvokeCallback;
 import com.alipay.sofa.jraft.rpc.InvokeContext;
-import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
 import com.alipay.sofa.jraft.rpc.RpcClient;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
@@ -145,6 +144,6 @@ public final class PortRpcClient implements RpcClient {
     }
 
     private static Message messageOf(PortFrame answer) {
-        return ProtobufMsgFactory.newMessageByJavaClassName(answer.name(), answer.body());
+        return RaftMessages.parse(answer.name(), answer.body());
     }
 }

@@ -1,7 +1,6 @@
 package io.walrus.metadata.raft.transport;
 
 import com.alipay.sofa.jraft.rpc.Connection;
-import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
@@ -52,8 +51,8 @@ public final class PortRpcServer {
         port.handle(
                 processor.interest(),
                 call -> {
-                    T request =
-                            ProtobufMsgFactory.newMessageByJavaClassName(call.name(), call.body());
+                    @SuppressWarnings("unchecked") // The call has the name of T.
+                    T request = (T) RaftMessages.parse(call.name(), call.body());
                     if (request instanceof AppendEntriesRequest append) {
                         onLeader.accept(append.getTerm());
                     }
