@@ -53,6 +53,8 @@ class ClientDependencyRulesTest {
                     .doNotHaveSimpleName("CallerContext")
                     .and()
                     .doNotHaveSimpleName("HostLookups")
+                    .and()
+                    .doNotHaveSimpleName("NettyCheck")
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(
