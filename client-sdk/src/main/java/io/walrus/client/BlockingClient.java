@@ -19,12 +19,12 @@ import java.util.function.Supplier;
  * verticles.
  *
  * <p>Each method blocks until the reply arrives or the request times out, and throws the {@link
- * WalrusClientException} that would have failed the future. Interrupting the thread ends the wait,
- * but does not cancel the request.
+ * WalrusClientException} that would have failed the future, with the caller's stack trace.
+ * Interrupting the thread ends the wait, but does not cancel the request.
  *
- * <p>On an event loop, where blocking could keep the reply from ever arriving, each method throws
- * an {@link IllegalStateException} before it sends anything. To release the connection, close the
- * underlying {@link #client()}.
+ * <p>On an event loop, where blocking could keep the reply from ever arriving, each blocking method
+ * throws an {@link IllegalStateException} before it sends anything. To release the connection,
+ * close the underlying {@link #client()}.
  */
 public final class BlockingClient {
 
@@ -37,6 +37,18 @@ public final class BlockingClient {
     /** Returns the underlying asynchronous client. */
     public WalrusClient client() {
         return client;
+    }
+
+    /**
+     * Returns a typed view of a topic, without sending a request. See {@link WalrusClient#topic}.
+     */
+    public <K, V> BlockingTopic<K, V> topic(String name, Codec<K> keys, Codec<V> values) {
+        return new BlockingTopic<>(client.topic(name, keys, values));
+    }
+
+    /** Returns a group, without sending a request. See {@link WalrusClient#group}. */
+    public BlockingGroup group(String topic, String name) {
+        return new BlockingGroup(client.group(topic, name));
     }
 
     /** Creates a topic if it does not exist. See {@link WalrusClient#register}. */
@@ -252,29 +264,31 @@ public final class BlockingClient {
         await(() -> client.delete(topic));
     }
 
-    private static <T> T await(Supplier<Future<T>> call) {
+    static <T> T await(Supplier<Future<T>> call) {
+        return await(call, unused -> {});
+    }
+
+    /**
+     * Makes a call and waits for its result.
+     *
+     * @param discard releases a result that arrives after the caller was interrupted
+     */
+    static <T> T await(Supplier<Future<T>> call, Consumer<T> discard) {
         requireMayWait();
         var answer = new CompletableFuture<T>();
-        Context caller = Vertx.currentContext();
-        if (caller == null) {
-            begin(call, answer);
-        } else {
-            // An answer for the caller's context would wait there for the caller.
-            Contexts.eventLoopOf(caller).runOnContext(turn -> begin(call, answer));
-        }
+        Future<T> pending = callFromEventLoop(call);
+        pending.onComplete(answer::complete, answer::completeExceptionally);
         try {
             return answer.get();
         } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw WalrusClientException.interrupted(interrupted);
+            pending.onSuccess(discard::accept);
+            throw interruption(interrupted);
         } catch (ExecutionException failed) {
-            throw failed.getCause() instanceof RuntimeException cause
-                    ? cause
-                    : new IllegalStateException(failed.getCause());
+            throw withCallersStack(failed.getCause());
         }
     }
 
-    private static void requireMayWait() {
+    static void requireMayWait() {
         if (Context.isOnEventLoopThread()) {
             throw new IllegalStateException(
                     "BlockingClient cannot be called on an event loop; use the futures of"
@@ -282,11 +296,41 @@ public final class BlockingClient {
         }
     }
 
-    private static <T> void begin(Supplier<Future<T>> call, CompletableFuture<T> answer) {
-        try {
-            call.get().onComplete(answer::complete, answer::completeExceptionally);
-        } catch (RuntimeException illegal) {
-            answer.completeExceptionally(illegal);
+    /**
+     * Makes a call on this thread, but directs its replies to an event loop. On the context of a
+     * worker or virtual thread, they would wait for the blocked caller.
+     */
+    static <T> T callFromEventLoop(Supplier<T> call) {
+        Context caller = Vertx.currentContext();
+        return caller == null || caller.isEventLoopContext()
+                ? call.get()
+                : Contexts.callFrom(Contexts.eventLoopOf(caller), call);
+    }
+
+    static WalrusClientException interruption(InterruptedException cause) {
+        Thread.currentThread().interrupt();
+        return WalrusClientException.interrupted(cause).withCallersStack();
+    }
+
+    /**
+     * Copies a failure, because several callers may share it. The application's own exceptions
+     * cannot be copied, and stay as they are.
+     */
+    private static RuntimeException withCallersStack(Throwable failure) {
+        if (failure instanceof WalrusClientException known) {
+            return known.withCallersStack();
         }
+        if (failure instanceof RecordDecodeException undecodable) {
+            return new RecordDecodeException(undecodable);
+        }
+        if (failure.getClass() == IllegalArgumentException.class) {
+            return new IllegalArgumentException(failure.getMessage(), failure);
+        }
+        if (failure.getClass() == IllegalStateException.class) {
+            return new IllegalStateException(failure.getMessage(), failure);
+        }
+        return failure instanceof RuntimeException other
+                ? other
+                : new IllegalStateException(failure);
     }
 }

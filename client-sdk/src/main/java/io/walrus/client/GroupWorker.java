@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  * succeed, and are otherwise redelivered when the hold expires. To wait for them, return {@link
  * #close} from the verticle's {@code stop} method.
  *
- * <p>A worker verticle runs only one handler at a time. So does {@code executeBlocking}, unless you
- * pass {@code false} as its second argument.
+ * <p>A worker verticle runs only one handler at a time. To run blocking handlers in parallel, use a
+ * {@link BlockingWorker}.
  *
  * <p>If a worker cannot take entries, it retries with pauses of up to one second, and reports the
  * first failure of each such period. By default, failures are logged as warnings to the {@code
@@ -168,6 +168,10 @@ public final class GroupWorker {
             Contexts.post(eventLoop, this::advance);
         }
         return Contexts.closingOnCaller(closed.future());
+    }
+
+    void whenClosed(Runnable action) {
+        closed.future().onComplete(done -> action.run());
     }
 
     private Future<?> onUndeploy() {

@@ -19,6 +19,17 @@ public final class OffsetConflictException extends WalrusClientException {
         this.actualOffset = actualOffset;
     }
 
+    private OffsetConflictException(OffsetConflictException original) {
+        super(original);
+        this.expectedOffset = original.expectedOffset;
+        this.actualOffset = original.actualOffset;
+    }
+
+    @Override
+    WalrusClientException withCallersStack() {
+        return new OffsetConflictException(this);
+    }
+
     /** Returns the offset that the caller passed. */
     public long expectedOffset() {
         return expectedOffset;

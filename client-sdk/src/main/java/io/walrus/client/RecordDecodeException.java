@@ -29,6 +29,15 @@ public final class RecordDecodeException extends RuntimeException {
         this.entry = entry;
     }
 
+    /** Creates a copy with the stack trace of this thread. */
+    RecordDecodeException(RecordDecodeException original) {
+        super(original.getMessage(), original.getCause());
+        this.topic = original.topic;
+        this.partition = original.partition;
+        this.topicOffset = original.topicOffset;
+        this.entry = original.entry;
+    }
+
     /** Returns the plain name of the record's topic. */
     public String topic() {
         return topic;

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The failure of a request. Use {@link #mayRetry()} to decide whether to send the request again,
- * and {@link #mayHaveHappened()} to find out whether it may have taken effect. This exception has
- * no stack trace.
+ * and {@link #mayHaveHappened()} to find out whether it may have taken effect. This exception has a
+ * stack trace only if a blocking method throws it.
  */
 @SuppressWarnings("exports")
 public class WalrusClientException extends RuntimeException {
@@ -66,6 +66,19 @@ public class WalrusClientException extends RuntimeException {
         this.errorCode = errorCode;
         this.mayRetry = mayRetry;
         this.mayHaveHappened = mayHaveHappened;
+    }
+
+    WalrusClientException(WalrusClientException original) {
+        super(original.getMessage(), original.getCause());
+        this.kind = original.kind;
+        this.errorCode = original.errorCode;
+        this.mayRetry = original.mayRetry;
+        this.mayHaveHappened = original.mayHaveHappened;
+    }
+
+    /** Returns a copy of the same type, with the stack trace of this thread. */
+    WalrusClientException withCallersStack() {
+        return new WalrusClientException(this);
     }
 
     /**

@@ -1,0 +1,125 @@
+package io.walrus.client;
+
+import static io.walrus.client.BlockingClient.await;
+
+import io.walrus.client.BlockingWorker.AtomicHandler;
+import io.walrus.client.BlockingWorker.EntryHandler;
+import io.walrus.protocol.TopicRecord;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A view of a {@link TypedTopic} whose methods block and throw like those of {@link
+ * BlockingClient}. {@link BlockingClient#topic} creates it.
+ */
+@SuppressWarnings("exports")
+public final class BlockingTopic<K, V> {
+
+    private final TypedTopic<K, V> topic;
+
+    BlockingTopic(TypedTopic<K, V> topic) {
+        this.topic = topic;
+    }
+
+    /** Returns the underlying topic, which also has readers. */
+    public TypedTopic<K, V> async() {
+        return topic;
+    }
+
+    /** Returns the name of the topic or partition. */
+    public String name() {
+        return topic.name();
+    }
+
+    /** Returns a view of a key's partition. See {@link TypedTopic#partitionOf}. */
+    public BlockingTopic<K, V> partitionOf(K key) {
+        return new BlockingTopic<>(await(() -> topic.partitionOf(key)));
+    }
+
+    /** Encodes a record. See {@link TypedTopic#record}. */
+    public TopicRecord record(@Nullable K key, @Nullable V value) {
+        return topic.record(key, value);
+    }
+
+    /** Decodes an entry that you have read or taken. See {@link TypedTopic#decode}. */
+    public TypedEntry<K, V> decode(RecordEntry entry) {
+        return topic.decode(entry);
+    }
+
+    /** Appends a record. See {@link TypedTopic#append(Object, Object)}. */
+    public RecordPlace append(@Nullable K key, @Nullable V value) {
+        return await(() -> topic.append(key, value));
+    }
+
+    /**
+     * Appends a record in a transaction. See {@link TypedTopic#append(Transaction, Object,
+     * Object)}.
+     */
+    public RecordPlace append(Transaction transaction, @Nullable K key, @Nullable V value) {
+        return await(() -> topic.append(transaction, key, value));
+    }
+
+    /** Appends records at an expected offset. See {@link TypedTopic#appendIfAt(long, List)}. */
+    public long appendIfAt(long expectedOffset, List<TopicRecord> records) {
+        return await(() -> topic.appendIfAt(expectedOffset, records));
+    }
+
+    /** Appends one record at an expected offset. See {@link TypedTopic#appendIfAt(long, List)}. */
+    public long appendIfAt(long expectedOffset, @Nullable K key, @Nullable V value) {
+        return await(() -> topic.appendIfAt(expectedOffset, key, value));
+    }
+
+    /** Moves a named cursor in a transaction. See {@link TypedTopic#commitCursor}. */
+    public void commitCursor(Transaction transaction, String cursor, TypedEntry<K, V> last) {
+        await(() -> topic.commitCursor(transaction, cursor, last));
+    }
+
+    /** Returns a group of this topic, without sending a request. */
+    public BlockingGroup group(String group) {
+        return new BlockingGroup(topic.group(group));
+    }
+
+    /**
+     * Starts a worker, as {@link BlockingGroup#work} does. It treats a record that cannot be
+     * decoded as {@link TypedTopic#work} does.
+     */
+    public BlockingWorker work(
+            String group, GroupWorkerOptions options, EntryHandler<TypedEntry<K, V>> handler) {
+        Objects.requireNonNull(handler, "handler");
+        return group(group).work(options, entry -> handler.handle(decode(entry)));
+    }
+
+    /** Like {@link #work}, in a transaction that also acknowledges the entry. */
+    public BlockingWorker workAtomically(
+            String group, GroupWorkerOptions options, AtomicHandler<TypedEntry<K, V>> handler) {
+        return workAtomically(group, options, new TransactionOptions(), handler);
+    }
+
+    /**
+     * Like {@link #workAtomically(String, GroupWorkerOptions, BlockingWorker.AtomicHandler)}, with
+     * another timeout.
+     */
+    public BlockingWorker workAtomically(
+            String group,
+            GroupWorkerOptions options,
+            TransactionOptions transactions,
+            AtomicHandler<TypedEntry<K, V>> handler) {
+        Objects.requireNonNull(handler, "handler");
+        return group(group)
+                .workAtomically(
+                        options, transactions, (entry, tx) -> handler.handle(decode(entry), tx));
+    }
+
+    /** Opens a table with the default options. */
+    public BlockingTable<K, V> table() {
+        return table(new TableViewOptions());
+    }
+
+    /**
+     * Opens a table, and waits until it is loaded. See {@link TypedTopic#table(TableViewOptions)}.
+     */
+    public BlockingTable<K, V> table(TableViewOptions options) {
+        return new BlockingTable<>(await(() -> topic.table(options), TypedTable::close));
+    }
+}
