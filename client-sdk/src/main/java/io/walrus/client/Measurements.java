@@ -5,6 +5,8 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.PlacedRead;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +63,10 @@ final class Measurements {
 
     private static List<Buffer> entriesOf(Command command, @Nullable Reply reply) {
         if (reply instanceof Reply.Batch batch) {
-            return batch.entries();
+            // The reply to READKEY starts with a header.
+            return command instanceof RecordCommand.ReadKey
+                    ? PlacedRead.recordsIn(batch)
+                    : batch.entries();
         }
         if (reply instanceof Reply.OkPayload one) {
             return List.of(one.payload());

@@ -115,6 +115,16 @@ public final class TypedTopic<K, V> {
         return new TypedReader<>(this, client.reader(name, options));
     }
 
+    /** Reads all records of a key, as {@link WalrusClient#readKey} does from offset 0. */
+    public Future<KeyHistory<TypedEntry<K, V>>> readKey(K key) {
+        return readKey(key, 0);
+    }
+
+    /** Reads a key's records from a topic offset, as {@link WalrusClient#readKey} does. */
+    public Future<KeyHistory<TypedEntry<K, V>>> readKey(K key, long fromOffset) {
+        return client.readKey(name, encodeKey(key), fromOffset).map(this::decodeAll);
+    }
+
     /** Returns the handle with which you create and manage a group of this topic. */
     public TopicGroup group(String group) {
         return client.group(name, group);
@@ -184,6 +194,11 @@ public final class TypedTopic<K, V> {
     /** A null from a codec would be mistaken for a tombstone. */
     private static <T> Buffer encode(Codec<T> codec, T value) {
         return Objects.requireNonNull(codec.encode(value), "the codec returned null");
+    }
+
+    private KeyHistory<TypedEntry<K, V>> decodeAll(KeyHistory<Entry> history) {
+        return new KeyHistory<>(
+                history.entries().stream().map(this::decode).toList(), history.nextOffset());
     }
 
     private <T> T decodePart(Codec<T> codec, Buffer bytes, String part, RecordEntry entry) {

@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 final class VerbClient implements WalrusClient {
 
     private final Vertx vertx;
+    private final Context eventLoop;
     private final CommandTransport transport;
     private final Incarnations incarnations = new Incarnations(System::nanoTime);
     private final RecordFallback toPayloads = new RecordFallback(System::nanoTime);
@@ -81,7 +82,7 @@ final class VerbClient implements WalrusClient {
         this.vertx = vertx;
         this.transport = transport;
         this.appends = appends;
-        Context eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
+        this.eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
         this.router = new PartitionRouter(eventLoop, counts);
         this.tracing = new Tracing(eventLoop, options, server);
         this.metrics = options.getMetrics();
@@ -396,6 +397,25 @@ final class VerbClient implements WalrusClient {
     @Override
     public Future<EntryBatch> readRecords(String topic, Place from, int bytesMax) {
         return readFrom(topic, from, bytesMax).map(FoundEntries::batch);
+    }
+
+    @Override
+    public Future<KeyHistory<Entry>> readKey(String topic, Buffer key, long fromOffset) {
+        var read = new KeyRead(this, eventLoop, topic, key, fromOffset);
+        // The router has the number of partitions that appends use. They do not wait for the read.
+        Supplier<Future<KeyHistory<Entry>>> routed =
+                () ->
+                        watched(
+                                topic,
+                                router.send(topic, 0, false, read::partitionAmong)
+                                        .compose(read::start));
+        return Contexts.onCaller(
+                routed.get()
+                        .recover(
+                                failure ->
+                                        counts.learnFrom(topic, failure)
+                                                ? routed.get()
+                                                : Future.failedFuture(failure)));
     }
 
     Future<FoundEntries> readFrom(String topic, Place from, int bytesMax) {

@@ -540,6 +540,27 @@ public interface WalrusClient {
     TopicWriter writer(String topic, TopicWriterOptions options);
 
     /**
+     * Reads the committed records that have a record key, from a topic offset up to the end of the
+     * key's partition, or up to its oldest open transaction. No cursor moves.
+     *
+     * <p>The nodes have no index of keys. They scan that range and send only the matches, so the
+     * time and the quota that a call uses grow with the range. Each step is retried as {@link
+     * RetryPolicy#REPEATABLE} describes.
+     *
+     * @param topic a topic, in which the key selects the partition, or a partition such as {@code
+     *     orders@3}. Adding partitions assigns keys to other partitions without moving any records.
+     * @param fromOffset 0 for the whole history, the {@link KeyHistory#nextOffset} of an earlier
+     *     read, or {@link KeyHistory#REMAINING}
+     * @return a future with the records. It fails with {@code GONE} if a part of the range was
+     *     trimmed, removed by retention or lost, with {@code BAD_REQUEST} if the offset is beyond
+     *     the end, and with the kind {@code INVALID} if the records need more than 64 MiB of
+     *     memory.
+     */
+    default Future<KeyHistory<Entry>> readKey(String topic, Buffer key, long fromOffset) {
+        throw new UnsupportedOperationException("this client does not support reading one key");
+    }
+
+    /**
      * Creates a read stream of the topic's entries that starts at a place, a time or a named
      * cursor. By default, it waits for more entries at the end of the topic. The wait does not
      * delay other requests.

@@ -3,6 +3,7 @@ package io.walrus.protocol;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
@@ -95,6 +96,31 @@ public sealed interface RecordCommand extends Command.OnRecords {
             Range.segment(segment);
             Range.offset(offset);
             Range.bytes(maxBytes);
+        }
+    }
+
+    /**
+     * Scans about {@code maxBytes} of a partition from a topic offset, and returns the committed
+     * records that have one key, together with the offset at which to continue.
+     */
+    record ReadKey(String topic, long fromOffset, int maxBytes, Buffer key)
+            implements RecordCommand {
+        public ReadKey {
+            TopicName.check(topic);
+            Range.offset(fromOffset);
+            Range.bytes(maxBytes);
+            Objects.requireNonNull(key, "key");
+        }
+
+        @Override
+        public List<Buffer> entries() {
+            return List.of(key);
+        }
+
+        @Override
+        public String toString() {
+            return "READKEY %s %s %s (%s bytes)"
+                    .formatted(topic, fromOffset, maxBytes, key.length());
         }
     }
 

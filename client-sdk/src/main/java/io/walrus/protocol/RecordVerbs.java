@@ -81,6 +81,22 @@ final class RecordVerbs {
                                     .number(read.offset())
                                     .number(read.maxBytes()));
 
+    static final VerbRow<RecordCommand.ReadKey> READKEY =
+            new VerbRow<>(
+                    RecordCommand.ReadKey.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.READ,
+                    ReplyForm.BATCH,
+                    "READKEY <topic> <fromOffset> <maxBytes> <key>",
+                    in ->
+                            new RecordCommand.ReadKey(
+                                    in.name(), in.number(), in.integer(), in.payload().copy()),
+                    (read, out) ->
+                            out.number(read.fromOffset())
+                                    .number(read.maxBytes())
+                                    .payload(read.key()));
+
     static final VerbRow<RecordCommand.Get> GETR =
             new VerbRow<>(
                     RecordCommand.Get.class,

@@ -556,6 +556,7 @@ public enum Verb {
             "HASOBJ <key> <bytes>",
             in -> new Command.HasObject(in.text(), in.number()),
             (asked, out) -> out.word(asked.key()).number(asked.bytes())),
+    READKEY(RecordVerbs.READKEY),
     CREATE(RecordVerbs.CREATE);
 
     /** The effect of sending the same request twice. */

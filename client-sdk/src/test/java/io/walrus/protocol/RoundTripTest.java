@@ -218,6 +218,12 @@ class RoundTripTest {
                         .as(RecordCommand.AppendIf::new),
                 Combinators.combine(topic, segment, offset, small).as(RecordCommand.Read::new),
                 Combinators.combine(topic, segment, offset, small).as(PlacedRead::new),
+                Combinators.combine(
+                                topic,
+                                offset,
+                                small,
+                                Arbitraries.of("", " ", "a b").map(Buffer::buffer))
+                        .as(RecordCommand.ReadKey::new),
                 Combinators.combine(topic, offset).as(RecordCommand.Locate::new),
                 Combinators.combine(topic, segment, offset).as(RecordCommand.OffsetOf::new),
                 topic.map(RecordCommand.Offsets::new),

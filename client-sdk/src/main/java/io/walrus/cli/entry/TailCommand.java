@@ -1,5 +1,6 @@
 package io.walrus.cli.entry;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.command.OutputOptions;
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.PlaceParser;
@@ -15,10 +16,13 @@ import io.walrus.client.Entry;
 import io.walrus.client.Place;
 import io.walrus.client.TopicReader;
 import io.walrus.client.TopicReaderOptions;
+import io.walrus.protocol.Partitioner;
+import io.walrus.report.TopicState;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -76,6 +80,14 @@ public final class TailCommand extends ServerCommand implements Runnable {
     private Long topicOffset;
 
     @Option(
+            names = "--record-key",
+            paramLabel = "KEY",
+            description =
+                    "Show only the records with this key, and report the offset up to which its partition was read."
+                            + " The nodes scan the whole partition, unless you pass --from or --offset.")
+    private String recordKey;
+
+    @Option(
             names = {"-f", "--follow"},
             description = "Keep waiting for new entries at the end of the topic.")
     private boolean isFollowing;
@@ -102,7 +114,9 @@ public final class TailCommand extends ServerCommand implements Runnable {
         TopicPartitions partitions = TopicPartitions.of(connection, name);
         long wanted = word == null || count == null ? Long.MAX_VALUE : count;
         try {
-            if (partitions.isSeveral()) {
+            if (recordKey != null) {
+                printKey(connection, partitions, word, wanted);
+            } else if (partitions.isSeveral()) {
                 printMerged(connection, partitions, word, wanted);
             } else {
                 LastEntries shown =
@@ -162,6 +176,33 @@ public final class TailCommand extends ServerCommand implements Runnable {
 
     private long last() {
         return count == null ? LAST : count;
+    }
+
+    private void printKey(
+            ServerConnection connection,
+            TopicPartitions partitions,
+            PlaceParser word,
+            long wanted) {
+        Buffer key = Buffer.buffer(recordKey);
+        String name = partitions.names().get(Partitioner.ofKey(key, partitions.count()));
+        TopicState state = partitions.isSeveral() ? connection.state(name) : partitions.state();
+        long start = word == null ? 0 : word.offsetIn(connection.client(), name, state);
+        var records = new KeyTail(connection, name, key, start, root()::note);
+        Consumer<Entry> printer = entry -> output.print(root(), entry, partitions.showsPartition());
+        long left = wanted;
+        if (word == null) {
+            records.printLast(last(), printer);
+        } else {
+            left -= records.printFirst(wanted, printer);
+        }
+        if (isFollowing) {
+            records.follow(left, untilIdle, printer, root()::flush);
+        }
+        root().flush();
+        OpenTransaction.in(connection, name, state)
+                .filter(open -> open.offset() == records.nextOffset())
+                .ifPresent(open -> root().note(open.note()));
+        root().note("read " + name + " up to offset " + records.nextOffset());
     }
 
     /** Prints what the partitions hold now, oldest first, and then follows them if asked to. */

@@ -393,6 +393,63 @@ class CommandLinePartitionsTest {
     }
 
     @Test
+    void oneKeyIsReadFromItsPartitionAcrossCompressedBatches() {
+        run("topic create history --partitions 3").succeeded();
+        String partition = "history@" + Partitioner.ofKey(Buffer.buffer("ada"), PARTITIONS);
+        String lines =
+                IntStream.range(0, 12)
+                        .mapToObj(
+                                i ->
+                                        "ada:"
+                                                + i
+                                                + "\n"
+                                                + ("bob:" + "x".repeat(2_000) + "\n").repeat(99))
+                        .collect(Collectors.joining());
+        run("put " + partition + " - --key-separator : --compress gzip", lines).succeeded();
+
+        CliResult last = run("tail history --record-key ada -n 2").succeeded();
+        assertThat(last.out().lines()).containsExactly("10", "11");
+        assertThat(last.err()).contains("last 2 of the key's 12", partition + " up to offset 1200");
+        CliResult first = run("tail history --record-key ada --offset 1 -n 1").succeeded();
+        assertThat(first.out().lines()).containsExactly("1");
+        assertThat(first.err()).contains("up to offset 200");
+        assertThat(run("tail history --record-key ada --offset 1201").failedWith(1))
+                .contains("beyond the end");
+        assertThat(await(WALRUS.client().readKey("history", Buffer.buffer("ada"), 0)).entries())
+                .hasSize(12)
+                .allMatch(entry -> partition.endsWith("@" + entry.partition()));
+
+        await(WALRUS.client().trim(partition, 1_001));
+        Awaitility.await()
+                .untilAsserted(
+                        () ->
+                                assertThat(
+                                                run("tail history --record-key ada -f --until-idle 20ms")
+                                                        .succeeded()
+                                                        .err())
+                                        .contains(
+                                                "before offset 1001 were removed",
+                                                "up to offset 1200"));
+    }
+
+    @Test
+    void tailFollowsOneKey() throws Exception {
+        run("topic create followed").succeeded();
+        var tail = new FutureTask<>(() -> run("tail followed --record-key ada --from end -f -n 2"));
+        new Thread(tail).start();
+        List<TopicRecord> both = List.of(TopicRecord.of("bob", "no"), TopicRecord.of("ada", "yes"));
+
+        Awaitility.await()
+                .until(
+                        () -> {
+                            await(WALRUS.client().appendRecords("followed", both));
+                            return tail.isDone();
+                        });
+
+        assertThat(tail.get().succeeded().out().lines()).containsExactly("yes", "yes");
+    }
+
+    @Test
     void benchVerifiesEveryPartition() {
         run("topic create load --partitions 3").succeeded();
 

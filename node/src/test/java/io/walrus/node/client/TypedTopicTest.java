@@ -11,6 +11,7 @@ import io.walrus.client.Codec;
 import io.walrus.client.DeadLetter;
 import io.walrus.client.GroupWorker;
 import io.walrus.client.GroupWorkerOptions;
+import io.walrus.client.KeyHistory;
 import io.walrus.client.OffsetConflictException;
 import io.walrus.client.RecordDecodeException;
 import io.walrus.client.RecordPlace;
@@ -88,6 +89,29 @@ class TypedTopicTest {
                 .containsExactly(
                         tuple("tea", ONE, 0L), tuple(null, TWO, 1L), tuple("tea", null, 2L));
         assertThatThrownBy(() -> orders.append(null, null)).hasMessageContaining("got neither");
+    }
+
+    @Test
+    void readKeyReturnsTheHistoryOfOneKeyOrSaysThatItIsIncomplete() {
+        await(orders.append("tea", ONE));
+        appendInvalid("milk");
+        await(orders.append("tea", null));
+        await(orders.append("", TWO));
+
+        assertThat(await(orders.readKey("tea")).entries())
+                .extracting(TypedEntry::value, TypedEntry::topicOffset)
+                .containsExactly(tuple(ONE, 0L), tuple(null, 2L));
+        assertThat(await(orders.readKey("tea", 3))).isEqualTo(new KeyHistory<>(List.of(), 4));
+        assertThat(await(orders.readKey("")).entries()).hasSize(1);
+        assertThatThrownBy(() -> await(orders.readKey("milk")))
+                .isInstanceOf(RecordDecodeException.class);
+        assertThatThrownBy(() -> await(orders.readKey("tea", 5)))
+                .hasMessageContaining("beyond the end");
+
+        await(client.trim(app.topic, 1));
+        assertThatThrownBy(() -> await(orders.readKey("tea")))
+                .hasMessageContaining("before offset 1");
+        assertThat(await(orders.readKey("tea", KeyHistory.REMAINING)).entries()).hasSize(1);
     }
 
     @Test

@@ -127,6 +127,20 @@ class ThrottledClientsTest {
     }
 
     @Test
+    void readOfOneKeyIsChargedForWhatItScans() {
+        await(client.register("scanned"));
+        await(client.put("scanned", Buffer.buffer(new byte[900_000])));
+        limit(CONSUME_RATE, 10_000);
+
+        assertThat(await(client.readKey("scanned", Buffer.buffer("absent"), 0)).entries())
+                .isEmpty();
+        Future<?> next = client.readKey("scanned", Buffer.buffer("absent"), 1);
+
+        Awaitility.await().until(() -> next.isComplete() || isThrottled());
+        assertThat(next.isComplete()).isFalse();
+    }
+
+    @Test
     void kafkaConsumerSharesTheQuotaOfNativeReadsAndStaysInItsGroup() {
         await(client.register("shared"));
         await(client.put("shared", LARGE));

@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.tcp;
 
+import io.walrus.internal.KeyPage;
 import io.walrus.internal.PlacedBatch;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.node.adapter.verb.NativeVerbs;
@@ -138,11 +139,20 @@ final class SessionThrottle {
     void onReply(Request request, Reply reply) {
         isLoggingIn = false;
         if (!isAppending && !isExempt && consumed.isLimited() && verbs.returnsEntries(request)) {
-            consumed.settle(
-                    ReplyMemory.entriesOf(reply).stream()
-                            .mapToLong(entry -> Math.max(1, entry.length()))
-                            .sum());
+            consumed.settle(costOf(request, reply));
         }
+    }
+
+    /** A filtered read costs what it has scanned, however little it returns. */
+    private static long costOf(Request request, Reply reply) {
+        long returned =
+                ReplyMemory.entriesOf(reply).stream()
+                        .mapToLong(entry -> Math.max(1, entry.length()))
+                        .sum();
+        boolean isFiltered = request instanceof Command command && command.verb() == Verb.READKEY;
+        return isFiltered && reply instanceof Reply.Batch
+                ? Math.max(returned, KeyPage.of(reply).scannedBytes())
+                : returned;
     }
 
     boolean isWaiting() {

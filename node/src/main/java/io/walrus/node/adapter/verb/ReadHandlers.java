@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.verb;
 
+import io.walrus.internal.KeyPage;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
@@ -9,6 +10,7 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.read.EntryCollector;
 import io.walrus.node.operation.read.EntryForm;
+import io.walrus.node.operation.read.KeyScan;
 import io.walrus.node.operation.read.PeerQuestion;
 import io.walrus.node.operation.read.ReadBatch;
 import io.walrus.node.operation.read.ReadErrors;
@@ -112,6 +114,12 @@ public final class ReadHandlers implements VerbTable.Feature {
                 this::readBatches,
                 BatchCommand.Read::maxBytes,
                 BatchCommand.Read::limitedTo);
+        verbs.reads(
+                RecordCommand.ReadKey.class,
+                this::readKey,
+                RecordCommand.ReadKey::maxBytes,
+                (it, bytes) ->
+                        new RecordCommand.ReadKey(it.topic(), it.fromOffset(), bytes, it.key()));
         verbs.routed(Command.Find.class, this::find);
         verbs.routed(Command.PlaceIn.class, this::placeIn);
         verbs.routed(
@@ -224,6 +232,12 @@ public final class ReadHandlers implements VerbTable.Feature {
                                                 result.next().segment(),
                                                 result.next().offset(),
                                                 sink.entries())));
+    }
+
+    private void readKey(TopicMetadata topic, RecordCommand.ReadKey read, Call<Reply> call) {
+        var scan = new KeyScan(segments, topic, read.key(), read.fromOffset(), read.maxBytes());
+        call.completeWith(
+                scan.run(metadata.view(), call.isForwarded()).thenApply(KeyPage::toReply));
     }
 
     private void readTimed(TopicMetadata topic, Command.ReadTimed read, Call<Reply> call) {

@@ -1,5 +1,7 @@
 package io.walrus.node.operation.read;
 
+import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.KeyPage;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.node.routing.peer.PeerLinks;
@@ -7,6 +9,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.text.JsonText;
 import java.util.Optional;
@@ -33,6 +36,11 @@ public record PeerQuestion<T>(
                 new Command.PlaceIn(segment.topic(), segment.number(), epochMillis),
                 reply -> ((Reply.Place) reply).offset(),
                 offset -> true);
+    }
+
+    static PeerQuestion<KeyPage> readKey(String partition, long from, int bytesMax, Buffer key) {
+        var request = new RecordCommand.ReadKey(partition, from, bytesMax, key);
+        return new PeerQuestion<>(request, KeyPage::of, KeyPage::isAtEnd);
     }
 
     CompletionStage<T> ask(

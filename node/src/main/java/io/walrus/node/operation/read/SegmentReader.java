@@ -287,6 +287,25 @@ public final class SegmentReader {
     }
 
     /**
+     * Passes a whole request to the replica that a read would use first, if that is another node.
+     *
+     * @param otherwise answers in every other case, and after any failure of that node
+     */
+    <T> CompletionStage<T> delegate(
+            StoredSegment segment,
+            PeerQuestion<T> question,
+            Supplier<CompletionStage<T>> otherwise) {
+        ClusterMetadata view = metadata.view();
+        return segment.knownIn(view)
+                .flatMap(known -> replicasOf(view, known).stream().findFirst())
+                .filter(first -> first != self.nodeId())
+                .flatMap(view::node)
+                .map(node -> question.ask(peers, node, segment, false))
+                .map(answer -> answer.exceptionallyCompose(failure -> otherwise.get()))
+                .orElseGet(otherwise);
+    }
+
+    /**
      * The offset from which a segment's entries were appended at or after a time, or its end if
      * none was.
      */

@@ -9,6 +9,7 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.ReadableEntries;
 import java.util.ArrayList;
 import java.util.List;
@@ -152,6 +153,16 @@ public final class TopicOffsets {
         return Reason.RECOVERING.refusal(
                 "the offsets of %s are unknown while an earlier segment is sealing; %s"
                         .formatted(topic.name(), advice));
+    }
+
+    /** Refuses a request for a topic offset that is beyond the end. */
+    public static void requireUpToEnd(TopicMetadata topic, long topicOffset, long end) {
+        if (topicOffset > end) {
+            throw new RefusedException(
+                    ErrorCode.BAD_REQUEST,
+                    "the offset must not be beyond the end of %s, which is %s, got %s"
+                            .formatted(topic.name(), end, topicOffset));
+        }
     }
 
     private static int lastWithBaseUpTo(List<SegmentMetadata> segments, long topicOffset) {

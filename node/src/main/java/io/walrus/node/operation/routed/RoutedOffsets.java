@@ -12,7 +12,6 @@ import io.walrus.node.operation.read.ReadErrors;
 import io.walrus.node.operation.read.SegmentReader;
 import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.routing.Call;
-import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
@@ -58,15 +57,7 @@ public final class RoutedOffsets {
                 topic,
                 call,
                 count -> {
-                    if (place.offset() > count) {
-                        throw new RefusedException(
-                                ErrorCode.BAD_REQUEST,
-                                "the offset must not be beyond the end of %s, which is %d, got %d"
-                                        .formatted(
-                                                topic.name(),
-                                                wanted - place.offset() + count,
-                                                wanted));
-                    }
+                    TopicOffsets.requireUpToEnd(topic, wanted, wanted - place.offset() + count);
                     return place;
                 });
     }

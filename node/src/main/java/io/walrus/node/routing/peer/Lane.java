@@ -55,7 +55,8 @@ public enum Lane {
             case FETCH, READ, READT, READR, READX, FIND, PLACEIN, TIMEIN, DUMP, DIGEST -> DIRECT;
             case SCRUB, OFFSETS, LOCATE, CURSORS, PRODS, SIZES, WATCH, METRICS, RESTORE, LOAD ->
                     DIRECT;
-            case READGEN, DUMPX, LOADX, LOADP, PAUSE, PAUSEX, TXOPEN, TXREAD, READZ -> DIRECT;
+            case READGEN, DUMPX, LOADX, LOADP, PAUSE, PAUSEX, TXOPEN, TXREAD, READZ, READKEY ->
+                    DIRECT;
             case HASOBJ -> OBJECT_STORE;
             case CURSCALL -> CURSOR;
             case TXMARK -> MARKER;
