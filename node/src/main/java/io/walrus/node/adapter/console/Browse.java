@@ -1,6 +1,7 @@
 package io.walrus.node.adapter.console;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.DeadLetter;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.plane.RecordPage;
@@ -22,7 +23,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** Shows entries by their place, moving no cursor. Bytes go out as base64 and are never decoded. */
+/** Shows entries by their place, moving no cursor. Their bytes go out unchanged, as base64. */
 final class Browse {
 
     private static final int READ_BYTES_MAX = 256 << 10;
@@ -51,8 +52,14 @@ final class Browse {
             Optional<Long> notBeforeMillis,
             Optional<Bytes> key,
             @OmitEmpty List<Header> headers,
-            @OmitEmpty int headerCount)
+            @OmitEmpty int headerCount,
+            Optional<Letter> deadLetter)
             implements Inline {}
+
+    /**
+     * @param payloadStart the number of bytes before the original value
+     */
+    record Letter(String topic, String group, int deliveries, String why, int payloadStart) {}
 
     record Header(Bytes name, @Nullable Bytes value) {}
 
@@ -141,7 +148,22 @@ final class Browse {
                 Optional.of(record.notBeforeMillis()).filter(time -> time != TopicRecord.NO_TIME),
                 Optional.ofNullable(record.key()).map(key -> bytes(key, FIELD_BYTES_MAX)),
                 record.headers().stream().limit(HEADERS_MAX).map(Browse::header).toList(),
-                record.headers().size());
+                record.headers().size(),
+                letterIn(value.base64()));
+    }
+
+    /** Other entries can start with a line of JSON too, such as the messages of the event bus. */
+    static Optional<Letter> letterIn(Buffer shown) {
+        return DeadLetter.read(shown)
+                .filter(one -> one.topicId() > 0 && one.segment() > 0 && one.deliveries() > 0)
+                .map(
+                        one ->
+                                new Letter(
+                                        one.topic(),
+                                        one.group(),
+                                        one.deliveries(),
+                                        one.why(),
+                                        shown.length() - one.payload().length()));
     }
 
     private static Header header(TopicRecord.Header header) {

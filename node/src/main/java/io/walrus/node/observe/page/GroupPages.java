@@ -1,6 +1,7 @@
 package io.walrus.node.observe.page;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
@@ -15,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -43,6 +45,7 @@ public final class GroupPages {
             Optional<Integer> coordinator,
             Optional<Integer> segment,
             Optional<Long> offset,
+            Optional<Long> topicOffset,
             Optional<Backlog> backlog,
             boolean isComplete) {}
 
@@ -155,15 +158,31 @@ public final class GroupPages {
     }
 
     private CompletionStage<PartitionRow> partition(TopicMetadata partition, String group) {
-        return state(partition, group).thenApply(state -> row(partition, group, state));
+        return state(partition, group)
+                .thenCompose(
+                        state ->
+                                offsetOf(partition, state)
+                                        .thenApply(offset -> row(partition, group, state, offset)));
     }
 
-    private PartitionRow row(TopicMetadata partition, String group, Optional<GroupReport> state) {
+    private CompletionStage<Optional<Long>> offsetOf(
+            TopicMetadata partition, Optional<GroupReport> state) {
+        return state.map(known -> new CursorPosition(known.segment(), known.offset()))
+                .map(place -> TopicPages.offsetOf(query, partition, place))
+                .orElse(CompletableFuture.completedStage(Optional.empty()));
+    }
+
+    private PartitionRow row(
+            TopicMetadata partition,
+            String group,
+            Optional<GroupReport> state,
+            Optional<Long> topicOffset) {
         return new PartitionRow(
                 PartitionName.of(partition),
                 stateTopic(partition, group).map(own -> own.lastSegment().leaderNode()),
                 state.map(GroupReport::segment),
                 state.map(GroupReport::offset),
+                topicOffset,
                 sum(state.stream().toList()),
                 state.isPresent());
     }

@@ -53,10 +53,10 @@ function pageWith(top, list, actions) {
 
 export function groupPage(topic, group) {
   const summary = el('div', {id: 'figures'});
-  const position = row => row.segment === undefined ? '–' : partitionLink(row, `${row.segment}:${row.offset}`, {segment: row.segment, offset: row.offset});
+  const position = row => row.topicOffset === undefined ? '–' : partitionLink(row, count(row.topicOffset), {offset: row.topicOffset});
   const list = new PagedList({path: 'group', values: {topic, group}, what: 'partition', hasLag: true,
     none: empty('This group has no partitions.'),
-    columns: [column('Partition', row => partitionLink(row)), ...COUNTS, column('Workers', workers), column('Position', position), coordinator],
+    columns: [column('Partition', row => partitionLink(row)), ...COUNTS, column('Workers', workers), numeric('Offset', position), coordinator],
     onAnswer: answer => fill(summary, groupSummary(answer.summary))});
   const actions = actionBar({topic, group}, [moveAction(topic, group), redriveAction(topic, group)], () => list.update());
   return pageWith([heading('Groups', '/groups', group), actions.element, summary], list, actions);

@@ -1,5 +1,5 @@
 // Shows one entry. Its bytes are decoded here and always become text.
-import {bytes, count, dayAndClock, el, facts} from './look.js';
+import {badge, bytes, count, dayAndClock, el, facts} from './look.js';
 
 const PREVIEW_CHARS = 200;
 const PREVIEW_BYTES = 48;
@@ -79,9 +79,28 @@ function value(entry, format) {
   ];
 }
 
+/** Returns an entry without the line of JSON that a dead letter puts before the original value. */
+function original(entry) {
+  if (!entry.deadLetter) return entry;
+  const data = decode(entry);
+  const start = entry.deadLetter.payloadStart;
+  const firstLine = new TextDecoder().decode(data.slice(0, start));
+  return {...entry, firstLine, nullValue: /"nullValue"\s*:\s*true/.test(firstLine), length: entry.length - start, base64: btoa(String.fromCharCode(...data.slice(start)))};
+}
+
+const reason = letter => letter.why || absent('no reason was given');
+
+const letterFacts = ({deadLetter: letter, firstLine}) => !letter ? [] : [
+  ['Reason', reason(letter)],
+  ['Failed in', `group ${letter.group} of ${letter.topic}`],
+  ['Deliveries', count(letter.deliveries)],
+  ['Stored first line', el('code', {}, firstLine)],
+];
+
 function details(entry, format) {
   const headers = entry.headers ?? [];
   return el('div', {className: 'entry-body'}, facts([
+    ...letterFacts(entry),
     ...(entry.key ? [['Key', el('code', {}, field(entry.key, format))]] : []),
     ...headers.map(one => ['Header', el('code', {}, header(one, format))]),
     ...(entry.headerCount > headers.length ? [['Headers', `${count(entry.headerCount - headers.length)} more are not shown`]] : []),
@@ -93,13 +112,15 @@ function details(entry, format) {
 }
 
 /** A row that expands to the whole record. */
-export function entryRow(entry, format) {
+export function entryRow(stored, format) {
+  const entry = original(stored);
   const headers = (entry.headers ?? []).slice(0, PREVIEW_HEADERS);
   const row = el('details', {className: 'entry', 'data-offset': entry.topicOffset, 'data-partition': entry.partition ?? ''}, el('summary', {tabIndex: -1},
     el('span', {className: 'offset'}, entry.partition !== undefined && el('span', {className: 'badge', title: `Partition ${entry.partition}`}, entry.partition), count(entry.topicOffset)),
     el('span', {className: 'when'}, dayAndClock(entry.appendedMillis)),
     el('span', {className: 'key'}, entry.key && field(entry.key, format)),
     el('span', {className: 'content'}, el('span', {className: 'preview'}, preview(entry, format)),
+      entry.deadLetter && el('span', {className: 'reason'}, badge('dead letter', 'bad'), reason(entry.deadLetter)),
       headers.map(one => el('span', {className: 'header'}, header(one, format))),
       entry.headerCount > headers.length && el('span', {className: 'header'}, `${count(entry.headerCount - headers.length)} more`))));
   row.addEventListener('toggle', () => row.append(details(entry, format)), {once: true});

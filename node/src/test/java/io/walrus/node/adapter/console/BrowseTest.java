@@ -3,7 +3,9 @@ package io.walrus.node.adapter.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServer;
+import io.walrus.client.DeadLetter;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.plane.DataPlane;
@@ -61,6 +63,18 @@ final class BrowseTest {
         } finally {
             vertx.close().await();
         }
+    }
+
+    @Test
+    void onlyADeadLetterHasAReason() {
+        Buffer stored =
+                new DeadLetter("orders", 7, "billing", 8, 1, 0, 5, "zu groß", Buffer.buffer("a\nb"))
+                        .write();
+
+        assertThat(Browse.letterIn(stored))
+                .contains(
+                        new Browse.Letter("orders", "billing", 5, "zu groß", stored.length() - 3));
+        assertThat(Browse.letterIn(Buffer.buffer("{\"why\":\"not\"}\n{}"))).isEmpty();
     }
 
     private RecordPage narrowAndRead() {

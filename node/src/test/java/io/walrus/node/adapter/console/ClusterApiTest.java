@@ -136,6 +136,28 @@ final class ClusterApiTest {
     }
 
     @Test
+    void positionOfAGroupIsATopicOffset() {
+        cluster.run(
+                "REGISTER placed",
+                "PUT placed a",
+                "ROLL placed",
+                "PUT placed b",
+                "GROUPSET placed late 2 1 0 placed-dead");
+        try {
+            await().untilAsserted(
+                            () ->
+                                    assertThat(
+                                                    rows(
+                                                            "group?topic=placed&group=late",
+                                                            "offset",
+                                                            "topicOffset"))
+                                            .containsExactly("1 2"));
+        } finally {
+            cluster.run("DELETE placed");
+        }
+    }
+
+    @Test
     void kafkaGroupsHaveTheirLagInEachPartition() {
         String name = URLEncoder.encode(ConsoleCluster.KAFKA_GROUP, UTF_8);
 

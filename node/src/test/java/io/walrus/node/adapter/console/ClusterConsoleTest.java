@@ -125,8 +125,14 @@ final class ClusterConsoleTest {
         page.awaitText("#list", "billing", "orders", "120", "2", "3");
         page.pressEnterOn("#list a");
         page.awaitText("#figures", "120", "waiting", "2", "dead letters", "orders-dead");
+        page.awaitText("#list tr:last-child [data-label=Offset]", "2");
         page.pressEnterOn("#figures a[href*=orders-dead]");
         page.awaitText("#range", "Found 2 matches in all 2 entries");
+        page.awaitText("#entries .reason", "dead letter", "time was up");
+        assertThat(page.text("document.querySelector('#entries .preview').textContent"))
+                .startsWith("{\"order\":");
+        page.pressEnterOn("#entries summary");
+        page.awaitText(".entry-body", "Reason", "group billing of orders@2");
     }
 
     @Test
