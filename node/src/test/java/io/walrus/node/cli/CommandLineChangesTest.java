@@ -2,6 +2,7 @@ package io.walrus.node.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -134,7 +136,7 @@ class CommandLineChangesTest {
     @Test
     void nodeLogsAChangeButNotItsDryRun() {
         create("--compress");
-        String logged = "A client has requested a change";
+
         for (String change :
                 List.of(
                         "config T --compact",
@@ -142,15 +144,41 @@ class CommandLineChangesTest {
                         "retention T --keep-age 1d",
                         "purge T",
                         "partitions T 2")) {
-            assertThat(logOf("topic " + change + " --dry-run"))
-                    .noneMatch(line -> line.startsWith(logged));
-            assertThat(logOf("topic " + change + " --yes"))
-                    .as(change)
-                    .anyMatch(line -> line.startsWith(logged));
+            assertThat(logOf("topic " + change + " --dry-run")).noneMatch(this::isChange);
+            assertThat(loggedChange("topic " + change + " --yes")).startsWith("WARN");
         }
     }
 
+    @Test
+    void settingUpANewTopicLogsNoWarning() {
+        assertThat(logOf("topic create T --compact")).noneMatch(this::isChange);
+        run("topic config T --no-compact");
+        for (String change :
+                List.of("config T --compact", "partitions T 2", "retention T --keep-age 1d")) {
+            assertThat(loggedChange("topic " + change)).startsWith("INFO");
+        }
+
+        run("put T@1 x");
+
+        assertThat(loggedChange("topic retention T --keep-age 1h")).startsWith("WARN");
+    }
+
+    private boolean isChange(String line) {
+        return line.contains("A client has requested a change") && line.contains(topic);
+    }
+
+    private String loggedChange(String line) {
+        return logOf(line, all -> all.stream().anyMatch(this::isChange)).stream()
+                .filter(this::isChange)
+                .findFirst()
+                .orElseThrow();
+    }
+
     private List<String> logOf(String line) {
+        return logOf(line, all -> true);
+    }
+
+    private List<String> logOf(String line, Predicate<List<String>> isComplete) {
         var lines = new ListAppender<ILoggingEvent>();
         lines.list = new CopyOnWriteArrayList<>();
         var logger = (Logger) LoggerFactory.getLogger("io.walrus.node");
@@ -160,11 +188,20 @@ class CommandLineChangesTest {
         logger.addAppender(lines);
         try {
             run(line);
+            return await().until(
+                            () ->
+                                    lines.list.stream()
+                                            .map(
+                                                    one ->
+                                                            one.getLevel()
+                                                                    + " "
+                                                                    + one.getFormattedMessage())
+                                            .toList(),
+                            isComplete);
         } finally {
             logger.detachAppender(lines);
             logger.setLevel(level);
         }
-        return lines.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
     }
 
     private void create(String options) {

@@ -1,5 +1,6 @@
 package io.walrus.node.assembly.data;
 
+import io.walrus.client.OffsetRange;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
@@ -58,6 +59,7 @@ import io.walrus.node.operation.routed.RoutedOffsets;
 import io.walrus.node.operation.routed.RoutedReads;
 import io.walrus.node.operation.routed.RoutedRemovals;
 import io.walrus.node.operation.routed.TrimLimits;
+import io.walrus.node.operation.topic.ChangeWarnings;
 import io.walrus.node.operation.topic.TopicChanges;
 import io.walrus.node.operation.transaction.TransactionLinks;
 import io.walrus.node.operation.transaction.Transactions;
@@ -157,6 +159,7 @@ public final class DataPlaneWiring {
     private final DataPlane dataPlane;
     private final NativeVerbs verbs;
     private final Losses losses;
+    private final ChangeWarnings warnings;
     private final TopicReads topicReads;
     private final Waiters waiters;
     private final Watches watches;
@@ -194,7 +197,11 @@ public final class DataPlaneWiring {
         var appends =
                 new AppendRouter(self, metadata, store, peers, waiters, participants, clockNanos);
         this.partitionTransactions = appends.transactions();
-        var changes = new TopicChanges(metadata, liveNodes, options.topicsMax(), scheduler);
+        this.warnings =
+                new ChangeWarnings(
+                        partition -> dataPlane().offsets(partition).thenApply(OffsetRange::end));
+        var changes =
+                new TopicChanges(metadata, liveNodes, options.topicsMax(), scheduler, warnings);
         this.router =
                 new Router(
                         self.nodeId(),
@@ -516,6 +523,10 @@ public final class DataPlaneWiring {
     /** Returns the named cursors of a partition, with their latest commits. */
     public CompletionStage<Map<String, CursorPosition>> namedCursors(TopicMetadata partition) {
         return operations.named().positions(partition);
+    }
+
+    public ChangeWarnings warnings() {
+        return warnings;
     }
 
     public NativeVerbs verbs() {

@@ -274,25 +274,18 @@ public record EndedGuarantee(Kind kind, String message) {
                                 "%s will be deleted with all its entries".formatted(topic.name())));
     }
 
-    /** Logs what these commands end in a topic, or in all topics if they name none. */
-    public static void log(ClusterMetadata before, List<MetadataCommand> commands) {
-        if (commands.isEmpty()) {
-            return;
-        }
+    /**
+     * Returns the first guarantees that these commands end in a topic, or in all if they name none.
+     */
+    static List<EndedGuarantee> of(ClusterMetadata before, List<MetadataCommand> commands) {
         ClusterMetadata after = SettingsChange.resultOf(before, commands);
         String name = commands.get(0).about().orElse("");
         Stream<TopicMetadata> topics =
                 name.isEmpty() ? before.topics().values().stream() : before.topic(name).stream();
-        log(
-                topics.filter(topic -> topic.partition() == 0 && !topic.isInternal())
-                        .flatMap(topic -> between(before, after, topic.name()).stream())
-                        .limit(LOGGED_MAX + 1)
-                        .toList());
-    }
-
-    /** Call this before the proposal, which may take effect although its outcome stays unknown. */
-    static void log(List<EndedGuarantee> ended) {
-        log(System.Logger.Level.WARNING, ended);
+        return topics.filter(topic -> topic.partition() == 0 && !topic.isInternal())
+                .flatMap(topic -> between(before, after, topic.name()).stream())
+                .limit(LOGGED_MAX + 1)
+                .toList();
     }
 
     /**
@@ -303,7 +296,7 @@ public record EndedGuarantee(Kind kind, String message) {
         log(isPlain ? System.Logger.Level.INFO : System.Logger.Level.WARNING, ended);
     }
 
-    private static void log(System.Logger.Level level, List<EndedGuarantee> ended) {
+    static void log(System.Logger.Level level, List<EndedGuarantee> ended) {
         if (!ended.isEmpty()) {
             LOG.log(
                     level,

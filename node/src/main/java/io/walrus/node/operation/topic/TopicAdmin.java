@@ -39,10 +39,12 @@ public final class TopicAdmin {
 
     private final MetadataService metadata;
     private final TopicChanges changes;
+    private final ChangeWarnings warnings;
 
-    TopicAdmin(MetadataService metadata, TopicChanges changes) {
+    TopicAdmin(MetadataService metadata, TopicChanges changes, ChangeWarnings warnings) {
         this.metadata = metadata;
         this.changes = changes;
+        this.warnings = warnings;
     }
 
     /** Creates a topic. Returns false, and changes nothing, if it exists. */
@@ -183,7 +185,7 @@ public final class TopicAdmin {
         if (!assigned.isEmpty() && assigned.size() != added) {
             return contended(topic.name());
         }
-        EndedGuarantee.log(EndedGuarantee.ofPartitions(topic, count));
+        warnings.log(metadata.view(), topic.name(), EndedGuarantee.ofPartitions(topic, count));
         return propose(
                 added,
                 topic.replicas(),

@@ -60,6 +60,7 @@ public final class TopicChanges {
     private final Supplier<Set<Integer>> liveNodes;
     private final int topicsMax;
     private final Retry rolloverCheck;
+    private final ChangeWarnings warnings;
 
     /** Creations in flight on this node, and the leader of the latest one. */
     private int creations;
@@ -78,7 +79,9 @@ public final class TopicChanges {
             MetadataService metadata,
             Supplier<Set<Integer>> liveNodes,
             int topicsMax,
-            Scheduler scheduler) {
+            Scheduler scheduler,
+            ChangeWarnings warnings) {
+        this.warnings = warnings;
         this.rolloverCheck = Retry.every(scheduler, ROLLOVER_CHECK_MILLIS);
         this.topicsMax = topicsMax;
         this.metadata = metadata;
@@ -94,7 +97,7 @@ public final class TopicChanges {
     }
 
     public TopicAdmin admin() {
-        return new TopicAdmin(metadata, this);
+        return new TopicAdmin(metadata, this, warnings);
     }
 
     /**
@@ -302,7 +305,7 @@ public final class TopicChanges {
     }
 
     private CompletionStage<Void> apply(List<MetadataCommand> commands) {
-        EndedGuarantee.log(metadata.view(), commands);
+        warnings.log(metadata.view(), commands);
         CompletionStage<Void> applied = CompletableFuture.completedStage(null);
         for (MetadataCommand command : commands) {
             applied = applied.thenCompose(before -> propose(command));

@@ -14,6 +14,7 @@ import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,7 +25,12 @@ class TopicChangesTest {
 
     private final FakeMetadata metadata = new FakeMetadata();
     private final TopicChanges changes =
-            new TopicChanges(metadata, this::live, 1_000, new SystemScheduler("test-timer"));
+            new TopicChanges(
+                    metadata,
+                    this::live,
+                    1_000,
+                    new SystemScheduler("test-timer"),
+                    new ChangeWarnings(partition -> CompletableFuture.completedStage(0L)));
     private final List<Reply> replies = new ArrayList<>();
 
     @BeforeEach

@@ -16,7 +16,6 @@ import io.walrus.metadata.TopicSettings;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.spi.KafkaOptions;
-import io.walrus.node.operation.topic.EndedGuarantee;
 import io.walrus.node.operation.topic.SettingsChange;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -284,7 +283,7 @@ final class ConfigApis {
                     }
                     List<MetadataCommand> commands = commandsFor(calls, view, change);
                     if (!validatesOnly) {
-                        EndedGuarantee.log(view, commands);
+                        services.plane().warnings().log(view, commands);
                     }
                     CompletionStage<?> applied = CompletableFuture.completedStage(null);
                     for (MetadataCommand command :

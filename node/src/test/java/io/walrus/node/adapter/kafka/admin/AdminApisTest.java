@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.client.TopicOptions;
 import io.walrus.node.adapter.kafka.KafkaCluster;
 import io.walrus.node.operation.topic.EndedGuarantee;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
@@ -331,23 +333,27 @@ class AdminApisTest {
     @Test
     void destructiveChangeIsLogged() throws Exception {
         create("logged", Map.of()).get();
+        await(CLUSTER.walrus().put("logged", Buffer.buffer("a")));
         var lines = new ListAppender<ILoggingEvent>();
+        lines.list = new CopyOnWriteArrayList<>();
         var logger = (Logger) LoggerFactory.getLogger(EndedGuarantee.class);
         lines.start();
 
         logger.addAppender(lines);
         try {
             alter("logged", edit(OpType.SET, "retention.ms", "60000")).get();
+            String warning = "logged will permanently remove entries older than 1m";
+            Awaitility.await()
+                    .until(
+                            () ->
+                                    lines.list.stream()
+                                            .anyMatch(
+                                                    line ->
+                                                            line.getFormattedMessage()
+                                                                    .endsWith(warning)));
         } finally {
             logger.detachAppender(lines);
         }
-
-        assertThat(lines.list)
-                .extracting(ILoggingEvent::getFormattedMessage)
-                .anyMatch(
-                        line ->
-                                line.endsWith(
-                                        "logged will permanently remove entries older than 1m"));
     }
 
     @Test
