@@ -42,6 +42,7 @@ final class IdempotentAppends {
     private final ReconnectBackoff pause;
     private final AdmissionGate gate;
     private final TopicProducers producers;
+    private final ProducerLanes lanes = new ProducerLanes();
 
     /** For appends with an id of the caller, which have their own order and deadlines. */
     private final TopicProducers resumingProducers;
@@ -76,8 +77,8 @@ final class IdempotentAppends {
     }
 
     /**
-     * Takes a PUT, APPEND, APPENDB or unnumbered APPENDR or APPENDIF. The entries are stored next
-     * to each other, and the place is the first one's.
+     * Takes a PUT, APPEND, APPENDB or unnumbered APPENDR, APPENDIF or APPENDK. The entries are
+     * stored next to each other, and the place is the first one's.
      */
     Future<Place> append(Command.OnTopic plain) {
         String topic = plain.topic();
@@ -135,11 +136,11 @@ final class IdempotentAppends {
             leave(bytes);
             return refuse(Kind.CLOSED, "the client is closed");
         }
-        producers
-                .offer(
-                        TopicName.hasPartition(topic) ? Partition.of(topic).storedName() : topic,
-                        append)
-                .wake();
+        String partition = TopicName.hasPartition(topic) ? Partition.of(topic).storedName() : topic;
+        if (append.isConditionalOnKey()) {
+            append.lane = lanes.enter(partition);
+        }
+        producers.offer(partition, append).wake();
         if (producers.areTooMany()) {
             runOnEventLoop(producers::forgetIdle);
         }
@@ -192,6 +193,9 @@ final class IdempotentAppends {
 
     /** To each other context all that one turn brought goes in one hop. */
     private void answer(PendingAppend append, Runnable answer) {
+        if (append.lane != null) {
+            lanes.leave(append.lane);
+        }
         if (append.caller == eventLoop) {
             answer.run();
         } else {

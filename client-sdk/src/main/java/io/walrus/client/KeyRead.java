@@ -41,6 +41,7 @@ final class KeyRead {
     private Promise<KeyHistory<Entry>> history = Promise.promise();
     private Partition partition;
     private RecordCommand.ReadKey request;
+    private int partitionCount = 1;
     private long topicId;
     private long end = UNKNOWN_END;
     private long bytes;
@@ -57,6 +58,7 @@ final class KeyRead {
 
     /** Returns the name to read, which is the given one unless the topic is known to be divided. */
     Future<String> partitionAmong(PartitionCounts.@Nullable Known known) {
+        partitionCount = known == null ? 1 : known.count();
         return Future.succeededFuture(
                 known == null
                         ? request.topic()
@@ -64,6 +66,11 @@ final class KeyRead {
                                         partition.topic(),
                                         Partitioner.ofKey(request.key(), known.count()))
                                 .name());
+    }
+
+    /** Returns the number of partitions by which the key was routed. */
+    int partitionCount() {
+        return partitionCount;
     }
 
     /** It may be called again if a node has refused the name. */

@@ -1,10 +1,12 @@
 package io.walrus.client;
 
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 
 /**
  * The refusal of a {@linkplain WalrusClient#appendIfAt conditional append} whose partition does not
- * end at the expected offset. The records were not stored.
+ * end at the expected offset, or {@linkplain WalrusClient#appendIfUnchanged whose key} may have
+ * changed since that offset. The records were not stored.
  */
 public final class OffsetConflictException extends WalrusClientException {
 
@@ -38,5 +40,9 @@ public final class OffsetConflictException extends WalrusClientException {
     /** Returns the topic offset at which the partition ended when it refused the append. */
     public long actualOffset() {
         return actualOffset;
+    }
+
+    boolean hasTopicGrown() {
+        return RecordCommand.AppendIfUnchanged.reportsGrowth(String.valueOf(getMessage()));
     }
 }

@@ -6,6 +6,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One append between its call and its answer, with the number under which it was sent while its
@@ -37,6 +38,9 @@ final class PendingAppend {
 
     /** Why the last try came back; null if it was not tried. */
     WalrusClientException lastFailure;
+
+    /** Null unless it has a condition on a key. */
+    ProducerLanes.@Nullable Lane lane;
 
     private Numbers sent;
     private boolean isOutcomeUnknown;
@@ -97,6 +101,16 @@ final class PendingAppend {
                     append.expectedOffset(),
                     entries);
         }
+        if (plain instanceof RecordCommand.AppendIfUnchanged append) {
+            return new RecordCommand.AppendIfUnchanged(
+                    topic,
+                    sent.segment(),
+                    sent.producer(),
+                    sent.sequence(),
+                    append.partitions(),
+                    append.expectedOffset(),
+                    entries);
+        }
         return hasRecords()
                 ? new RecordCommand.Append(
                         topic, sent.segment(), sent.producer(), sent.sequence(), entries)
@@ -119,7 +133,12 @@ final class PendingAppend {
     }
 
     boolean isConditional() {
-        return plain instanceof RecordCommand.AppendIf;
+        return plain instanceof RecordCommand.Conditional;
+    }
+
+    /** Whether it has a condition on a key. Its place then has a topic offset. */
+    boolean isConditionalOnKey() {
+        return plain instanceof RecordCommand.AppendIfUnchanged;
     }
 
     /** What was sent, as it was. */

@@ -78,6 +78,20 @@ final class RecordBatch {
                 .map(expectedOffset + entries.size());
     }
 
+    /**
+     * Appends all records if the key of the first is unchanged, and returns the offset after them.
+     *
+     * @param partitions the number by which the partition was chosen, or 0 if the caller named it
+     */
+    Future<Long> appendIfUnchanged(String partition, int partitions, long sinceOffset) {
+        List<Buffer> entries = records.stream().map(RecordFormat::encode).toList();
+        return sendOrExplain(
+                        new RecordCommand.AppendIfUnchanged(
+                                partition, 0, 0, 0, partitions, sinceOffset, entries),
+                        "a node runs an earlier release, which does not support conditions on a key; nothing was stored, upgrade every node")
+                .map(first -> first.offset() + entries.size());
+    }
+
     /** Appends each record to its partition. Those without a key stay together. */
     Future<List<RecordPlace>> appendSplit(int partitions, Partitioner sticky) {
         Map<Integer, List<Integer>> indexes = split(partitions, sticky);

@@ -94,6 +94,20 @@ final class SegmentLookup {
                 .transform(answer -> placeIn(question, answer));
     }
 
+    /** Converts a place to the reply of an APPENDK, which has the topic offset. */
+    Future<Place> withTopicOffset(String name, Place place, long topicId) {
+        var question = new RecordCommand.OffsetOf(name, place.segment(), place.offset());
+        return sendFor(topicId, question, leaders::ask)
+                .transform(
+                        answer ->
+                                answer.result() instanceof Reply.Json json
+                                        ? Future.succeededFuture(
+                                                new Place(
+                                                        place.segment(),
+                                                        number(parse(json), "offset")))
+                                        : Future.failedFuture(AppendFailures.of(question, answer)));
+    }
+
     /** Sends a request for the topic with that id only, if the server supports that. */
     Future<Reply> sendFor(
             long topicId, Command.OnTopic request, Function<Command, Future<Reply>> send) {

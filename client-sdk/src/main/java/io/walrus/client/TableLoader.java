@@ -4,11 +4,13 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Promise;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.client.VerbClient.StableOffsets;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.TopicName;
 import io.walrus.report.TopicState;
 import java.util.ArrayList;
@@ -71,6 +73,9 @@ final class TableLoader implements TableReadAhead.Owner {
     /** The table reflects every tombstone that was appended before this moment. */
     private Moment upToDate = Moment.now();
 
+    /** The number of partitions that the last catch-up has read to their end. */
+    private int caughtUpCount = 1;
+
     private long tombstoneMillis;
     private boolean hasPassedHole;
     private boolean needsScan;
@@ -113,6 +118,17 @@ final class TableLoader implements TableReadAhead.Owner {
 
     int partitionCount() {
         return partitions.size();
+    }
+
+    /**
+     * Reading ahead passes open transactions, which may still commit a record of the key. It
+     * therefore counts only up to the key's own latest record, which supersedes any earlier one.
+     */
+    TableUpdates.Basis basisOf(Buffer key) {
+        int count = TopicName.hasPartition(topic) ? 0 : caughtUpCount;
+        int index = count == 0 ? Partition.of(topic).index() : Partitioner.ofKey(key, count);
+        long offset = Math.max(progressOf(index).next, rows.endOf(key, index));
+        return new TableUpdates.Basis(nameOf(index), count, offset);
     }
 
     void start(Handler<Throwable> onFailure) {
@@ -226,6 +242,7 @@ final class TableLoader implements TableReadAhead.Owner {
                                     hasPassedHole && upToDate.ageMillis() >= tombstoneMillis / 2;
                             hasPassedHole = false;
                             upToDate = began;
+                            caughtUpCount = ranges.size();
                             forgetTombstones.run();
                             removeExpired(ranges);
                             return ranges;

@@ -98,6 +98,18 @@ final class TableRows {
         return row == null ? null : row.entry();
     }
 
+    boolean covers(Buffer key) {
+        return options.getKeyFilter().test(key);
+    }
+
+    /**
+     * Returns the topic offset after a key's latest record, or 0 unless it is in this partition.
+     */
+    long endOf(Buffer key, int partition) {
+        Row row = rows.getOrDefault(key, tombstones.get(key));
+        return row != null && row.partition == partition ? row.topicOffset + 1 : 0;
+    }
+
     /**
      * Whether an entry without a topic offset, or a later record of its key, has been read ahead.
      * Such recent places have not been renumbered, so they can be compared.

@@ -8,12 +8,14 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.TopicRecord;
 import io.walrus.report.TopicState;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,6 +68,7 @@ public final class TableView {
     private final String topic;
     private final TableRows rows;
     private final TableLoader loader;
+    private final TableUpdates updates;
 
     private volatile @Nullable Handler<Throwable> exceptionHandler;
     private volatile @Nullable Throwable endCause;
@@ -88,6 +91,7 @@ public final class TableView {
         this.topic = topic;
         this.rows = new TableRows(topic, options);
         this.loader = new TableLoader(context, client, topic, state, rows);
+        this.updates = new TableUpdates(context, client, this, loader);
     }
 
     static Future<TableView> open(
@@ -220,6 +224,16 @@ public final class TableView {
                     closed.complete();
                 });
         return Contexts.closingOnCaller(closed.future());
+    }
+
+    /** See {@link TypedTable#update}. */
+    Future<Void> update(Buffer key, Function<@Nullable Entry, TopicRecord> function) {
+        if (!rows.covers(key)) {
+            throw new IllegalArgumentException(
+                    "the table of %s cannot update a key that its key filter excludes"
+                            .formatted(topic));
+        }
+        return updates.run(key, function);
     }
 
     private void runNextCatchUp() {

@@ -671,7 +671,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
     private static boolean isNumbered(Command command) {
         return command instanceof Command.AppendNumbered
                 || (command instanceof RecordCommand.Append records && records.segment() != 0)
-                || (command instanceof RecordCommand.AppendIf append && append.segment() != 0)
+                || (command instanceof RecordCommand.Conditional append && append.segment() != 0)
                 || (command instanceof BatchCommand.Append batch && batch.segment() != 0);
     }
 

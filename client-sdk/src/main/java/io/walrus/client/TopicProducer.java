@@ -483,6 +483,13 @@ final class TopicProducer {
 
     private Future<Optional<Place>> find(PendingAppend append, long askedNanos) {
         return lookup.find(partitionName, append.sent(), topicId)
+                .compose(
+                        place ->
+                                place.isPresent() && append.isConditionalOnKey()
+                                        ? lookup.withTopicOffset(
+                                                        partitionName, place.get(), topicId)
+                                                .map(Optional::of)
+                                        : Future.succeededFuture(place))
                 .onComplete(
                         place -> onFound(append, place),
                         why -> onFindFailed(append, why, askedNanos));

@@ -6,8 +6,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The producers of a client, by topic. Up to 1,000 idle ones are kept, or as many as are in use;
- * the next append to a topic creates a new one.
+ * The producers of a client, by topic and lane. Up to 1,000 idle ones are kept, or as many as are
+ * in use; the next append to a topic creates a new one.
  */
 final class TopicProducers {
 
@@ -29,9 +29,9 @@ final class TopicProducers {
      */
     TopicProducer offer(String topic, PendingAppend append) {
         return byTopic.compute(
-                topic,
+                append.lane == null ? topic : topic + " " + append.lane.index(),
                 (name, known) -> {
-                    TopicProducer producer = known == null ? create.apply(name) : known;
+                    TopicProducer producer = known == null ? create.apply(topic) : known;
                     producer.offer(append);
                     return producer;
                 });

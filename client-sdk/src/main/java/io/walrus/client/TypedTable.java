@@ -5,6 +5,8 @@ import io.vertx.core.Handler;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +46,34 @@ public final class TypedTable<K, V> {
     public @Nullable TypedEntry<K, V> entry(K key) {
         Entry entry = view.entry(topic.encodeKey(key));
         return entry == null ? null : topic.decode(entry);
+    }
+
+    /**
+     * Replaces the value of a key atomically, even if other clients write that key too.
+     *
+     * <p>The table catches up, calls the function on its own context, and appends the result
+     * {@linkplain WalrusClient#appendIfUnchanged if the key is unchanged}. After a conflict it
+     * starts again, so the function must not block or have side effects. Updates of one key run in
+     * the order of the calls, and wait for an open transaction that has written that key.
+     *
+     * @param function gets the current value, or null if there is none. It returns the new value,
+     *     or null to delete the key. If it throws, the update fails with that exception and stores
+     *     nothing.
+     * @return a future with the new value, which completes once the table reflects the update. It
+     *     fails with an {@link OffsetConflictException} if the conflicts continue for a minute.
+     * @throws IllegalArgumentException if the table's key filter excludes the key
+     */
+    public Future<@Nullable V> update(K key, UnaryOperator<@Nullable V> function) {
+        Objects.requireNonNull(function, "function");
+        var result = new AtomicReference<@Nullable V>();
+        return view.update(
+                        topic.encodeKey(key),
+                        latest -> {
+                            result.set(
+                                    function.apply(latest == null ? null : topic.valueOf(latest)));
+                            return topic.record(key, result.get());
+                        })
+                .map(stored -> result.get());
     }
 
     /**

@@ -100,6 +100,21 @@ public final class TypedTopic<K, V> {
         return appendIfAt(expectedOffset, List.of(record(key, value)));
     }
 
+    /**
+     * Appends a record unless its key has one at or after a topic offset, as {@link
+     * WalrusClient#appendIfUnchanged} does.
+     *
+     * @return a future with the offset after the record, or with an {@link OffsetConflictException}
+     */
+    public Future<Long> appendIfUnchanged(K key, long sinceOffset, @Nullable V value) {
+        return appendAllIfUnchanged(key, sinceOffset, List.of(record(key, value)));
+    }
+
+    /** Like {@link #appendIfUnchanged}, for an atomic batch of {@linkplain #record records}. */
+    public Future<Long> appendAllIfUnchanged(K key, long sinceOffset, List<TopicRecord> records) {
+        return client.appendIfUnchanged(name, encodeKey(key), sinceOffset, records);
+    }
+
     /** Moves a named cursor past an entry of this topic, as a part of a transaction. */
     public Future<Void> commitCursor(
             Transaction transaction, String cursor, TypedEntry<K, V> last) {

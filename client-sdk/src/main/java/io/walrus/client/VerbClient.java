@@ -52,6 +52,7 @@ final class VerbClient implements WalrusClient {
     private final PartitionCounts counts =
             new PartitionCounts(this::lookUpPartitions, System::nanoTime);
 
+    private final KeyConditions conditions = new KeyConditions(counts);
     private final PartitionRouter router;
     private final TransactionPool transactions;
     private final Tracing tracing;
@@ -289,11 +290,43 @@ final class VerbClient implements WalrusClient {
     @Override
     public Future<Long> appendIfAt(
             String partition, long expectedOffset, List<TopicRecord> records) {
-        Function<List<TopicRecord>, Future<Long>> send =
+        return traced(
+                partition,
+                records,
                 batch ->
                         new RecordBatch(partition, batch, this::appendInTurn)
-                                .appendIfAt(expectedOffset);
-        return tracing.isEnabled() ? tracing.send(partition, records, send) : send.apply(records);
+                                .appendIfAt(expectedOffset));
+    }
+
+    @Override
+    public Future<Long> appendIfUnchanged(
+            String topic, Buffer key, long sinceOffset, List<TopicRecord> records) {
+        return traced(
+                TopicName.check(topic),
+                KeyConditions.checked(key, sinceOffset, records),
+                keyed -> {
+                    var batch = new RecordBatch(topic, keyed, this::append);
+                    PartitionRouter.Append<Long> send =
+                            known -> conditions.send(topic, key, sinceOffset, batch, known);
+                    return inTurn(
+                            batch::bytes, () -> router.send(topic, batch.bytes(), true, send));
+                });
+    }
+
+    /** Appends the update of a table, which has chosen the partition. */
+    Future<Long> appendIfUnchanged(TableUpdates.Basis basis, TopicRecord record) {
+        String name = basis.partition();
+        return traced(
+                name,
+                List.of(record),
+                one ->
+                        new RecordBatch(name, one, this::appendInTurn)
+                                .appendIfUnchanged(name, basis.partitions(), basis.offset()));
+    }
+
+    private <T> Future<T> traced(
+            String topic, List<TopicRecord> records, Function<List<TopicRecord>, Future<T>> send) {
+        return tracing.isEnabled() ? tracing.send(topic, records, send) : send.apply(records);
     }
 
     @Override
@@ -402,13 +435,19 @@ final class VerbClient implements WalrusClient {
     @Override
     public Future<KeyHistory<Entry>> readKey(String topic, Buffer key, long fromOffset) {
         var read = new KeyRead(this, eventLoop, topic, key, fromOffset);
+        Function<KeyHistory<Entry>, KeyHistory<Entry>> remembered =
+                history -> {
+                    conditions.remember(topic, key, history.nextOffset(), read.partitionCount());
+                    return history;
+                };
         // The router has the number of partitions that appends use. They do not wait for the read.
         Supplier<Future<KeyHistory<Entry>>> routed =
                 () ->
                         watched(
                                 topic,
                                 router.send(topic, 0, false, read::partitionAmong)
-                                        .compose(read::start));
+                                        .compose(read::start)
+                                        .map(remembered));
         return Contexts.onCaller(
                 routed.get()
                         .recover(

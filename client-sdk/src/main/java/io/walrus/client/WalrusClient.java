@@ -238,6 +238,26 @@ public interface WalrusClient {
     }
 
     /**
+     * Appends 1 to 200,000 records atomically, unless a key has a record at or after a topic
+     * offset. Writers of different keys do not conflict, and their appends overlap. The append is
+     * resent like any other, but is not ordered with this client's other pending appends.
+     *
+     * <p>The leader remembers only recent keys, so it also refuses an offset that is too old to
+     * check, such as one from before a rollover. After any conflict, read the key again and retry.
+     *
+     * @param topic a topic, in which the key chooses the partition of all records, or a partition
+     * @param sinceOffset the offset up to which you have read the key, or the result of its last
+     *     append
+     * @param records those without a key are given {@code key}. The first must not have another
+     *     one.
+     * @return a future with the offset after the batch, or with an {@link OffsetConflictException}
+     */
+    default Future<Long> appendIfUnchanged(
+            String topic, Buffer key, long sinceOffset, List<TopicRecord> records) {
+        throw new UnsupportedOperationException("this client does not support conditional appends");
+    }
+
+    /**
      * Appends records atomically to one partition, unless an append with the same id has already
      * stored them, even in another process. Wait for each append of a producer before you make the
      * next. The records are neither routed by key nor traced.

@@ -205,7 +205,7 @@ public class WalrusClientException extends RuntimeException {
 
     /** A request that the server answered with {@code ERR}. */
     static WalrusClientException refused(Command command, Reply.Err err) {
-        if (command.unpinned() instanceof RecordCommand.AppendIf append) {
+        if (command.unpinned() instanceof RecordCommand.Conditional append) {
             OptionalLong end = RecordCommand.AppendIf.endIn(err);
             if (end.isPresent()) {
                 return new OffsetConflictException(err, append.expectedOffset(), end.getAsLong());
@@ -282,7 +282,7 @@ public class WalrusClientException extends RuntimeException {
 
     private static String nameOf(Command command) {
         return switch (command.verb()) {
-            case PUT, APPEND, APPENDTO, APPENDB, BATCHTO, APPENDR, APPENDIF, AUTH ->
+            case PUT, APPEND, APPENDTO, APPENDB, BATCHTO, APPENDR, APPENDIF, APPENDK, AUTH ->
                     command.toString();
             default ->
                     command instanceof Command.OnTopic on

@@ -20,6 +20,9 @@ public final class CommandWriter {
     /** One more letter, space and long. */
     private static final int CONDITIONAL_HEAD_BYTES_MAX = NUMBERED_HEAD_BYTES_MAX + 1 + 1 + 19;
 
+    /** Two more spaces, a number of partitions and a long. */
+    private static final int KEY_CONDITION_HEAD_BYTES_MAX = NUMBERED_HEAD_BYTES_MAX + 2 + 5 + 19;
+
     /** The word, two longs and three spaces. */
     private static final int PREFIX_BYTES_MAX = 3 + 19 + 19 + 3;
 
@@ -67,6 +70,7 @@ public final class CommandWriter {
                 verb == Verb.APPENDP
                         || verb == Verb.APPENDR
                         || verb == Verb.APPENDIF
+                        || verb == Verb.APPENDK
                         || verb == Verb.APPENDZ
                         || verb == Verb.TXAPPEND
                         || verb == Verb.APPENDTO
@@ -124,6 +128,9 @@ public final class CommandWriter {
         }
         if (command.unpinned() instanceof RecordCommand.AppendIf records) {
             return prefix + CONDITIONAL_HEAD_BYTES_MAX + (long) records.topic().length();
+        }
+        if (command.unpinned() instanceof RecordCommand.AppendIfUnchanged records) {
+            return prefix + KEY_CONDITION_HEAD_BYTES_MAX + (long) records.topic().length();
         }
         if (command instanceof BackupCommand.LoadCompacted compacted) {
             return headBytesMax(compacted.load()) + (" " + compacted.generation()).length();

@@ -20,7 +20,7 @@ import java.util.Optional;
  * @param topicId the {@code topic_id} that STATE returned, or 0 to match any topic
  * @param groupId the {@code group_id} that GROUP returned, or 0 to match any group
  * @param request any request about a topic, except REGISTER, CREATE, STATE and appends other than
- *     APPENDP, APPENDR, APPENDIF, APPENDZ and TXAPPEND
+ *     APPENDP, APPENDR, APPENDIF, APPENDK, APPENDZ and TXAPPEND
  */
 public record PinnedCommand(long topicId, long groupId, Command.OnTopic request)
         implements Command.Prefixed {
@@ -39,7 +39,7 @@ public record PinnedCommand(long topicId, long groupId, Command.OnTopic request)
                 || (request.verb().group() == Verb.Group.APPEND
                         && !(request instanceof Command.AppendNumbered)
                         && !(request instanceof RecordCommand.Append)
-                        && !(request instanceof RecordCommand.AppendIf)
+                        && !(request instanceof RecordCommand.Conditional)
                         && !(request instanceof BatchCommand.Append)
                         && !(request instanceof TransactionCommand.AppendRecords))) {
             throw new IllegalArgumentException(request.verb() + " cannot be sent with this prefix");

@@ -45,6 +45,22 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
+    /** An {@link Append} that fails with {@code WRONG_OFFSET} unless a condition holds. */
+    sealed interface Conditional extends RecordCommand {
+
+        /** Returns the only segment that may store the records, or 0 for whichever is open. */
+        int segment();
+
+        /** Returns the id of the producer, or 0 if the records have no numbers. */
+        long producer();
+
+        /** Returns the sequence number of the first record. */
+        long sequence();
+
+        /** Returns the topic offset since which the sender expects no change. */
+        long expectedOffset();
+    }
+
     /**
      * Like {@link Append}, but fails with {@code WRONG_OFFSET} unless the partition ends at the
      * topic offset {@code expectedOffset}. Numbered records must name their segment, so that a
@@ -57,7 +73,8 @@ public sealed interface RecordCommand extends Command.OnRecords {
             long sequence,
             long expectedOffset,
             List<Buffer> entries)
-            implements RecordCommand {
+            implements RecordCommand, Conditional {
+
         private static final Pattern END = Pattern.compile("END ([0-9]{1,18}): ");
 
         public AppendIf {
@@ -86,6 +103,80 @@ public sealed interface RecordCommand extends Command.OnRecords {
         public String toString() {
             return "APPENDIF %s %d %d %d %d (%d records)"
                     .formatted(topic, segment, producer, sequence, expectedOffset, entries.size());
+        }
+    }
+
+    /**
+     * Like {@link AppendIf}, but requires only that the key of the first record has no record at or
+     * after {@code expectedOffset}. The reply has the segment and the <em>topic offset</em> of the
+     * first record.
+     *
+     * @param partitions the number of partitions by which the key was routed, or 0 if it was not.
+     *     The append is refused if the topic has more.
+     */
+    record AppendIfUnchanged(
+            String topic,
+            int segment,
+            long producer,
+            long sequence,
+            int partitions,
+            long expectedOffset,
+            List<Buffer> entries)
+            implements Conditional {
+
+        private static final String GROWN = ": GROWN: ";
+
+        public AppendIfUnchanged {
+            entries =
+                    new AppendIf(topic, segment, producer, sequence, expectedOffset, entries)
+                            .entries();
+            if (partitions != 0) {
+                Range.partitions(partitions);
+            }
+            if ((entries.get(0).getByte(0) & RecordFormat.KEY) == 0) {
+                throw new IllegalArgumentException(
+                        "the first record must have the key of the condition, but has none");
+            }
+        }
+
+        /**
+         * Returns the message of {@code WRONG_OFFSET}, which {@link AppendIf#endIn} reads.
+         *
+         * @param grownTo the topic's number of partitions if that is the reason, or else 0
+         */
+        public static String refusal(String partition, long expectedOffset, long end, int grownTo) {
+            String why;
+            if (grownTo > 0) {
+                why =
+                        GROWN
+                                + "the topic now has %s partitions, so the key may have left %s"
+                                        .formatted(grownTo, partition);
+            } else if (expectedOffset > end) {
+                why = ": offset %s is beyond the end of %s".formatted(expectedOffset, partition);
+            } else {
+                why =
+                        ": the key has changed in %s since offset %s, or that offset is too old to check"
+                                .formatted(partition, expectedOffset);
+            }
+            return "END " + end + why + "; nothing was stored, read the key again before you retry";
+        }
+
+        /** Returns whether a {@link #refusal} says that the topic has gained partitions. */
+        public static boolean reportsGrowth(String message) {
+            return message.contains(GROWN);
+        }
+
+        @Override
+        public String toString() {
+            return "APPENDK %s %s %s %s %s %s (%s records)"
+                    .formatted(
+                            topic,
+                            segment,
+                            producer,
+                            sequence,
+                            partitions,
+                            expectedOffset,
+                            entries.size());
         }
     }
 

@@ -51,6 +51,31 @@ final class RecordVerbs {
                                     .number(append.expectedOffset())
                                     .entries(append.entries()));
 
+    static final VerbRow<RecordCommand.AppendIfUnchanged> APPENDK =
+            new VerbRow<>(
+                    RecordCommand.AppendIfUnchanged.class,
+                    Effect.ONCE,
+                    Group.APPEND,
+                    Access.WRITE,
+                    ReplyForm.PLACE,
+                    "APPENDK <topic> <segment> <producer> <sequence> <partitions> <sinceOffset> <count> <records>",
+                    in ->
+                            new RecordCommand.AppendIfUnchanged(
+                                    in.name(),
+                                    in.integer(),
+                                    in.number(),
+                                    in.number(),
+                                    in.integer(),
+                                    in.number(),
+                                    in.records()),
+                    (append, out) ->
+                            out.number(append.segment())
+                                    .number(append.producer())
+                                    .number(append.sequence())
+                                    .number(append.partitions())
+                                    .number(append.expectedOffset())
+                                    .entries(append.entries()));
+
     static final VerbRow<RecordCommand.Read> READR =
             new VerbRow<>(
                     RecordCommand.Read.class,

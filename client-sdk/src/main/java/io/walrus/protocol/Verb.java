@@ -557,7 +557,8 @@ public enum Verb {
             in -> new Command.HasObject(in.text(), in.number()),
             (asked, out) -> out.word(asked.key()).number(asked.bytes())),
     READKEY(RecordVerbs.READKEY),
-    CREATE(RecordVerbs.CREATE);
+    CREATE(RecordVerbs.CREATE),
+    APPENDK(RecordVerbs.APPENDK);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

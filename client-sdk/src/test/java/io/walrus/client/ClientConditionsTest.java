@@ -4,17 +4,23 @@ import static io.walrus.scripted.ScriptedServer.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordCommand.AppendIf;
+import io.walrus.protocol.RecordCommand.AppendIfUnchanged;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.scripted.ScriptedServer;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,6 +74,94 @@ final class ClientConditionsTest {
                                 .map(sent -> List.of(sent.producer(), sent.sequence()))
                                 .distinct())
                 .hasSize(distinctNumbers);
+    }
+
+    @Test
+    void appendsToDifferentKeysOverlapAndReuseTheirProducers() {
+        var producers = new CopyOnWriteArrayList<Long>();
+        var held = new ArrayList<Runnable>();
+        ScriptedServer server =
+                ScriptedServer.start(
+                        vertx,
+                        (conversation, request) -> {
+                            if (request instanceof AppendIfUnchanged append) {
+                                producers.add(append.producer());
+                                held.add(() -> conversation.reply(new Reply.Place(1, 0)));
+                            } else {
+                                held.add(() -> conversation.reply(STATE));
+                            }
+                            if (producers.size() % 32 == 0) {
+                                held.forEach(Runnable::run);
+                                held.clear();
+                            }
+                        });
+        WalrusClient client = clientOf(server);
+        for (int round = 0; round < 2; round++) {
+            // One turn of the client's event loop makes all calls, so no lookup waits behind an
+            // append.
+            await(
+                    vertx.timer(1)
+                            .compose(
+                                    turn ->
+                                            Future.all(
+                                                    IntStream.range(0, 32)
+                                                            .mapToObj(
+                                                                    key ->
+                                                                            appendTo(
+                                                                                    client,
+                                                                                    "key-" + key))
+                                                            .toList())));
+        }
+        assertThat(producers.stream().distinct()).hasSize(32);
+    }
+
+    @Test
+    void appendThatIsFoundInAnEarlierSegmentReturnsItsTopicOffset() {
+        var segment = new AtomicInteger(1);
+        ScriptedServer server =
+                ScriptedServer.answering(
+                        vertx,
+                        request ->
+                                switch (((Command) request).verb()) {
+                                    case APPENDK ->
+                                            new Reply.Err(
+                                                    ErrorCode.UNKNOWN, "the leader has failed");
+                                    case FIND -> new Reply.Place(2, 3);
+                                    case OFFSETOF -> new Reply.Json("{\"offset\":103}");
+                                    case STATE ->
+                                            new Reply.Json(
+                                                    "{\"current_segment\":"
+                                                            + segment.incrementAndGet()
+                                                            + "}");
+                                    default -> STATE;
+                                });
+        assertThat(await(appendTo(clientOf(server), "key"))).isEqualTo(104);
+    }
+
+    @Test
+    void conditionOnAKeyNeedsThatKeyAndANewNode() {
+        var unknown = new Reply.Err(ErrorCode.NO_COMMAND, "no such command");
+        WalrusClient client =
+                clientOf(
+                        ScriptedServer.answering(
+                                vertx,
+                                request -> request instanceof AppendIfUnchanged ? unknown : STATE));
+        assertThatThrownBy(() -> await(appendTo(client, "key")))
+                .hasMessageContainingAll("UNSUPPORTED", "upgrade every node");
+        assertThatThrownBy(
+                        () ->
+                                client.appendIfUnchanged(
+                                        "t", Buffer.buffer("other"), 0, List.of(RECORD)))
+                .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    private WalrusClient clientOf(ScriptedServer server) {
+        return WalrusClient.create(vertx, new WalrusClientOptions().setAddresses(server.address()));
+    }
+
+    private static Future<Long> appendTo(WalrusClient client, String key) {
+        return client.appendIfUnchanged(
+                "t", Buffer.buffer(key), 0, List.of(TopicRecord.of(Buffer.buffer("value"))));
     }
 
     private PendingAppend pending(Command.OnTopic append) {

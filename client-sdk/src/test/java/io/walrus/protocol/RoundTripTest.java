@@ -216,6 +216,18 @@ class RoundTripTest {
                                         .map(RecordFormat::encode)
                                         .map(List::of))
                         .as(RecordCommand.AppendIf::new),
+                Combinators.combine(
+                                topic,
+                                segment,
+                                offset,
+                                Arbitraries.longs().between(0, Range.SEQUENCE_MAX),
+                                Arbitraries.integers().between(0, Partition.COUNT_MAX),
+                                offset,
+                                RecordFormatTest.anyRecord()
+                                        .filter(record -> record.key() != null)
+                                        .map(RecordFormat::encode)
+                                        .map(List::of))
+                        .as(RecordCommand.AppendIfUnchanged::new),
                 Combinators.combine(topic, segment, offset, small).as(RecordCommand.Read::new),
                 Combinators.combine(topic, segment, offset, small).as(PlacedRead::new),
                 Combinators.combine(

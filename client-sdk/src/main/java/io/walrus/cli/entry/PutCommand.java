@@ -65,7 +65,7 @@ public final class PutCommand extends ServerCommand implements Runnable {
     @Mixin private PartitionOption partition;
     @Mixin private CompressOption compress;
 
-    @Mixin private ExpectOffsetOption expected;
+    @Mixin private ConditionOptions expected;
 
     @Parameters(index = "0", paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
@@ -147,9 +147,10 @@ public final class PutCommand extends ServerCommand implements Runnable {
         }
         if (expected.isGiven() && (batch != null || rate != null || compress.isGiven())) {
             throw usageError(
-                    "--expect-offset sends one uncompressed batch; omit --batch, --rate and --compress");
+                    expected.name()
+                            + " sends one uncompressed batch; omit --batch, --rate and --compress");
         }
-        expected.check(commandLine());
+        expected.check(commandLine(), options);
         options.check(commandLine(), isArgument || input.isWhole());
         input.check(commandLine());
         Limits.check(commandLine(), "--batch", batchLines(), 1, BATCH_MAX);
@@ -247,7 +248,7 @@ public final class PutCommand extends ServerCommand implements Runnable {
             return List.of(options.record(bytes.getBytes()));
         }
         try {
-            return ExpectOffsetOption.batchOf(input.lines(in, root()::note), options, bytesMax);
+            return expected.batchOf(input.lines(in, root()::note), options, bytesMax);
         } catch (IOException failure) {
             throw unreadable(source, failure);
         }

@@ -2,7 +2,7 @@ package io.walrus.cli.repl;
 
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.WalrusCommand;
-import io.walrus.cli.entry.ExpectOffsetOption;
+import io.walrus.cli.entry.ConditionOptions;
 import io.walrus.cli.entry.PutCommand;
 import io.walrus.cli.entry.RecordOptions;
 import io.walrus.cli.output.CliFailure;
@@ -32,7 +32,7 @@ import picocli.CommandLine.Mixin;
 record ReplPut(String topic, List<String> options, @Nullable String data) {
 
     private static final String WITH_VALUE =
-            "--(?:key|record-key|header|timestamp|delay|not-before|partition|expect-offset)";
+            "--(?:key|record-key|header|timestamp|delay|not-before|partition|expect-offset|if-unchanged-since)";
     private static final Pattern OPTION =
             Pattern.compile(
                     "\\s*(?:("
@@ -46,7 +46,7 @@ record ReplPut(String topic, List<String> options, @Nullable String data) {
     private static final class Parsed {
         @Mixin private final RecordOptions record = new RecordOptions();
         @Mixin private final PartitionOption partition = new PartitionOption();
-        @Mixin private final ExpectOffsetOption expected = new ExpectOffsetOption();
+        @Mixin private final ConditionOptions expected = new ConditionOptions();
     }
 
     /**
@@ -111,7 +111,7 @@ record ReplPut(String topic, List<String> options, @Nullable String data) {
                         .map(option -> new String(option.getBytes(charset), StandardCharsets.UTF_8))
                         .toArray(String[]::new));
         parsed.record.check(command, true);
-        parsed.expected.check(command);
+        parsed.expected.check(command, parsed.record);
         if (data == null && !parsed.record.isNull()) {
             throw incomplete();
         }

@@ -13,12 +13,16 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.protocol.TransactionCommand;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -28,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Conditional and ordinary writers race during random faults, and resend as the protocol
  * prescribes. The final log must consist of exactly the acknowledged batches, with each conditional
- * one at its expected offset.
+ * one at its expected offset. {@link KeyRaces} checks the conditions on a key.
  */
 @Tag("seeds")
 final class ConditionSimulationTest {
@@ -50,6 +54,9 @@ final class ConditionSimulationTest {
         }
     }
 
+    /** The final reply to an append, or to the FIND that has resolved it. */
+    record Verdict(Reply reply, boolean wasFound) {}
+
     private final List<Batch> winners = new ArrayList<>();
     private final Set<Long> refusedAt = new HashSet<>();
 
@@ -62,20 +69,50 @@ final class ConditionSimulationTest {
         return Seeds.of(2);
     }
 
+    static LongStream keySeeds() {
+        return Seeds.of(1);
+    }
+
     @ParameterizedTest
     @MethodSource("seeds")
     void logHoldsExactlyTheWinners(long seed) {
+        simulate(
+                seed,
+                clients -> {
+                    raceDuringFaults(clients, () -> race(clients));
+                    check(clients);
+                });
+    }
+
+    @ParameterizedTest
+    @MethodSource("keySeeds")
+    void staleAppendToAKeyIsNeverStored(long seed) {
+        simulate(
+                seed,
+                clients -> {
+                    var races = new KeyRaces(clients);
+                    clients.repeat(300, races::writeOrdinary);
+                    clients.repeat(500, races::writeInTransaction);
+                    raceDuringFaults(clients, races::race);
+                    // This aborts an open transaction, which would hide the later records.
+                    clients.insist(new TransactionCommand.Init("shop", 3_000));
+                    clients.time.runFor(2_000);
+                    races.check();
+                });
+    }
+
+    private static void simulate(long seed, Consumer<Clients> steps) {
         var time = new Timeline(seed, Seeds.trace());
         ProductionLog.diverted(
                 () -> {
                     ProductionLog.follow(time);
-                    run(time);
+                    run(time, steps);
                     return seed;
                 });
         assertThat(time.failures()).as("seed %d", seed).isEmpty();
     }
 
-    private void run(Timeline time) {
+    private static void run(Timeline time, Consumer<Clients> steps) {
         Setup setup = Setup.choose(time);
         while (setup.mayLoseWrites()) {
             setup = Setup.choose(time);
@@ -86,8 +123,15 @@ final class ConditionSimulationTest {
         cluster.start();
         new Convergence(cluster).await();
         clients.insist(new Command.Register(TOPIC));
+        steps.accept(clients);
+        cluster.awaitUnusedMemory();
+    }
+
+    private static void raceDuringFaults(Clients clients, Supplier<Future<?>> race) {
+        Cluster cluster = clients.cluster;
+        Timeline time = clients.time;
         for (int i = 0; i < 3; i++) {
-            clients.repeat(300, () -> race(clients));
+            clients.repeat(300, race);
         }
         clients.repeat(4_000, () -> clients.connect().send(new Command.Roll(TOPIC)));
 
@@ -96,10 +140,7 @@ final class ConditionSimulationTest {
         assertThat(time.runUntil(clients::isIdle, 60_000)).as("every batch is decided").isTrue();
         time.runFor(Network.DELAY_MILLIS_MAX);
         new Convergence(cluster).await();
-        clients.await(race(clients));
-
-        check(clients);
-        cluster.awaitUnusedMemory();
+        clients.await(race.get());
     }
 
     private void check(Clients clients) {
@@ -153,8 +194,8 @@ final class ConditionSimulationTest {
                         .mapToObj(i -> producer + "." + i)
                         .toList();
         var batch = new Batch(producer, expected, key, values);
-        return decide(clients, batch, openSegment(clients))
-                .andThen(reply -> note(batch, before, reply.result()));
+        return decide(clients, producer, batch::to)
+                .andThen(done -> note(batch, before, done.result().reply()));
     }
 
     private void note(Batch batch, long endBefore, Reply reply) {
@@ -172,13 +213,19 @@ final class ConditionSimulationTest {
         }
     }
 
+    /** Sends a producer's only append, given its request for each segment, until it is decided. */
+    static Future<Verdict> decide(Clients clients, long producer, IntFunction<Command> append) {
+        return decide(clients, producer, append, openSegment(clients));
+    }
+
     /** Some replies are ignored as if they were lost, and some requests arrive a second time. */
-    private static Future<Reply> decide(Clients clients, Batch batch, int segment) {
+    private static Future<Verdict> decide(
+            Clients clients, long producer, IntFunction<Command> append, int segment) {
         Timeline time = clients.time;
         Command request =
                 segment < openSegment(clients)
-                        ? new Command.Find(TOPIC, segment, batch.producer(), 0)
-                        : batch.to(segment);
+                        ? new Command.Find(TOPIC, segment, producer, 0)
+                        : append.apply(segment);
         if (time.chance(0.3)) {
             time.afterMillis(time.between(0, 300), () -> clients.connect().send(request));
         }
@@ -187,12 +234,13 @@ final class ConditionSimulationTest {
                 .compose(
                         reply -> {
                             if (isVerdict(reply) && time.chance(0.8)) {
-                                return Future.succeededFuture(reply);
+                                return Future.succeededFuture(
+                                        new Verdict(reply, request instanceof Command.Find));
                             }
                             int next =
                                     reply instanceof Reply.Empty ? openSegment(clients) : segment;
                             return clients.sleep(time.between(1, 200))
-                                    .compose(later -> decide(clients, batch, next));
+                                    .compose(later -> decide(clients, producer, append, next));
                         });
     }
 

@@ -4,6 +4,7 @@ import static io.walrus.it.simulation.Script.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.protocol.Command;
@@ -211,12 +212,82 @@ final class ScriptedConditionsTest {
     void olderLeaderStoresNothing() {
         run(
                 script -> {
-                    leader(script).running().orElseThrow().refuseFromPeers(Set.of(Verb.APPENDIF));
-                    Future<Reply> reply =
-                            script.clients.connect(script.replicas().get(1)).send(append(1, 7, 0));
-                    assertThat(verdict(script.clients.await(reply))).isEqualTo("NO_COMMAND");
+                    leader(script)
+                            .running()
+                            .orElseThrow()
+                            .refuseFromPeers(Set.of(Verb.APPENDIF, Verb.APPENDK));
+                    for (Command append : List.of(append(1, 7, 0), onKey(1, 8, "a", 0))) {
+                        Future<Reply> reply =
+                                script.clients.connect(script.replicas().get(1)).send(append);
+                        assertThat(verdict(script.clients.await(reply))).isEqualTo("NO_COMMAND");
+                    }
                     assertThat(script.read(leader(script))).isEmpty();
                 });
+    }
+
+    @Test
+    void everyKindOfRecordChangesItsOwnKeyAndNoOther() {
+        run(
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.SAFEGUARDS);
+                    time.runFor(500);
+                    assertThat(send(script, onKey(1, 7, "conditional", 0))).isEqualTo("stored 1:0");
+                    TopicRecord tombstone =
+                            TopicRecord.of((Buffer) null).withKey(Buffer.buffer("deleted"));
+                    script.clients.insist(
+                            new RecordCommand.Append(
+                                    TOPIC, 0, 0, 0, List.of(RecordFormat.encode(tombstone))));
+                    script.clients.insist(
+                            KeyRaces.wholeBatch(TopicRecord.of("whole", "x".repeat(30_000))));
+                    var transaction = new ScriptedProducer(script, "shop");
+                    transaction.append(TOPIC, TopicRecord.of("open", "x"));
+                    script.append(List.of("plain"));
+
+                    List<String> keys = List.of("conditional", "deleted", "whole", "open");
+                    for (int at = 0; at < keys.size(); at++) {
+                        assertThat(send(script, onKey(1, 10 + at, keys.get(at), at)))
+                                .isEqualTo("end " + (5 + at));
+                        assertThat(send(script, onKey(1, 10 + at, keys.get(at), at + 1)))
+                                .isEqualTo("stored 1:" + (5 + at));
+                    }
+                    assertThat(send(script, onKey(1, 8, "new", 0))).isEqualTo("stored 1:9");
+                    transaction.abort();
+                });
+    }
+
+    @Test
+    void verdictsOnAKeySurviveResendsRolloversAndGrowth() {
+        run(
+                script -> {
+                    Command premature = onKey(1, 6, "b", 1);
+                    assertThat(send(script, premature)).isEqualTo("end 0");
+                    for (int attempt = 0; attempt < 2; attempt++) {
+                        assertThat(send(script, onKey(1, 7, "a", 0))).isEqualTo("stored 1:0");
+                    }
+                    assertThat(send(script, premature)).isEqualTo("end 0");
+
+                    roll(script);
+                    assertThat(send(script, onKey(2, 7, "a", 0))).isEqualTo("stored 1:0");
+                    assertThat(send(script, onKey(2, 8, "a", 0))).isEqualTo("end 1");
+                    assertThat(send(script, onKey(2, 8, "a", 1))).isEqualTo("stored 2:1");
+
+                    script.clients.insist(new RecordCommand.Partitions(TOPIC, 2));
+                    time.runFor(500);
+                    assertThat(send(script, onKey(2, 8, "a", 1))).isEqualTo("stored 2:1");
+                    assertThat(send(script, onKey(2, 9, "a", 2))).isEqualTo("end 2");
+                });
+    }
+
+    /** The sender believes that the topic has one partition. */
+    private static Command onKey(int segment, long producer, String key, long since) {
+        return new RecordCommand.AppendIfUnchanged(
+                TOPIC + "@0",
+                segment,
+                producer,
+                0,
+                1,
+                since,
+                List.of(RecordFormat.encode(TopicRecord.of(key, "" + producer))));
     }
 
     private void run(Consumer<Script> steps) {

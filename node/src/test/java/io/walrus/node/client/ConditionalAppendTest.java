@@ -5,10 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.client.BlockingClient;
+import io.walrus.client.Codec;
 import io.walrus.client.Compression;
 import io.walrus.client.OffsetConflictException;
+import io.walrus.client.RecordPlace;
+import io.walrus.client.TableViewOptions;
+import io.walrus.client.TypedTable;
+import io.walrus.client.TypedTopic;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.node.CliResult;
@@ -16,6 +23,7 @@ import io.walrus.node.NodeFixture;
 import io.walrus.node.RecordingProxy;
 import io.walrus.node.ThreeNodes;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.TopicRecord;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,6 +32,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -180,6 +189,166 @@ final class ConditionalAppendTest {
         assertThat(cli("put wide@0 a --expect-offset 0", "").rows()).containsExactly("1");
         assertThat(cli("put wide a --partition 1 --expect-offset 0", "").rows())
                 .containsExactly("1");
+    }
+
+    @Test
+    void writersOfDifferentKeysNeverConflictThroughAnyClient() {
+        WalrusClient embedded = create("keys");
+        await(embedded.setPartitions("keys", 2));
+        awaitPartitions("keys", 2);
+        var writers = new ArrayList<Future<Long>>();
+        for (WalrusClient client :
+                List.of(
+                        embedded,
+                        client(nodes.node(2).clientPort()),
+                        WalrusClient.create(
+                                vertx, options(nodes.node(3).clientPort()).setStoredOnce(false)))) {
+            TypedTopic<String, String> topic = typed(client, "keys");
+            for (int i = 0; i < 8; i++) {
+                String key = "key-" + writers.size();
+                writers.add(
+                        topic.appendIfUnchanged(key, 0, "a")
+                                .compose(end -> topic.appendIfUnchanged(key, end, "b")));
+            }
+        }
+        await(Future.all(writers));
+        assertThat(await(verdict(typed(embedded, "keys").appendIfUnchanged("key-9", 0, "c"))))
+                .startsWith("expected 0, found");
+    }
+
+    @Test
+    void offsetIsNotUsedInAnotherPartitionAfterTheTopicHasGrown() {
+        WalrusClient client = create("grown");
+        TypedTopic<String, String> topic = typed(client, "grown");
+        String key = keyInSecondOfTwoPartitions();
+        long end = await(topic.appendIfUnchanged(key, 0, "a"));
+        await(client.setPartitions("grown", 2));
+        awaitPartitions("grown", 2);
+        await(topic.append(key, "unseen"));
+
+        assertThatThrownBy(() -> await(topic.appendIfUnchanged(key, end, "stale")))
+                .isInstanceOf(OffsetConflictException.class)
+                .hasMessageContaining("now has 2 partitions");
+        long current = await(topic.readKey(key)).nextOffset();
+        assertThat(await(topic.appendIfUnchanged(key, current, "seen"))).isEqualTo(2);
+        TypedTable<String, String> table = await(topic.table());
+        assertThat(await(table.update(key, old -> old + "!"))).isEqualTo("seen!");
+        assertThat(await(client.offsets("grown@1")).end()).isEqualTo(3);
+        await(table.close());
+    }
+
+    @Test
+    void competingTablesLoseNoUpdate() {
+        WalrusClient embedded = create("counts");
+        TypedTable<String, String> one = await(typed(embedded, "counts").table());
+        TypedTable<String, String> other =
+                await(typed(client(nodes.node(2).clientPort()), "counts").table());
+        var updates = new ArrayList<Future<String>>();
+        for (int i = 0; i < 12; i++) {
+            updates.add(
+                    (i % 2 == 0 ? one : other).update("key", old -> old == null ? "x" : old + "x"));
+        }
+        await(updates.get(2).compose(some -> embedded.send(new Command.Roll("counts"))));
+        assertThat(updates)
+                .map(NodeFixture::await)
+                .doesNotHaveDuplicates()
+                .contains("x".repeat(12));
+
+        assertThatThrownBy(() -> await(one.update("key", old -> "" + Integer.parseInt(old))))
+                .isInstanceOf(NumberFormatException.class);
+        for (int i = 0; i < 2; i++) {
+            assertThat(await(one.update("key", old -> null))).isNull();
+            assertThat(one.get("key")).isNull();
+        }
+        assertThat(await(embedded.offsets("counts")).end()).isEqualTo(13);
+        await(Future.all(one.close(), other.close()));
+        assertThatThrownBy(() -> await(one.update("key", old -> "x")))
+                .hasMessageContaining("closed");
+    }
+
+    @Test
+    void updateWaitsOnlyForATransactionThatHasWrittenItsKey() {
+        WalrusClient client = create("held");
+        TypedTopic<String, String> topic = typed(client, "held");
+        TypedTable<String, String> table = await(topic.table());
+        await(table.update("key", old -> "first"));
+        Promise<RecordPlace> written = Promise.promise();
+        Promise<Void> mayCommit = Promise.promise();
+        Future<Void> committed =
+                client.transaction(
+                        open ->
+                                topic.append(open, "key", "committed")
+                                        .onComplete(written)
+                                        .compose(place -> mayCommit.future()));
+        await(written.future());
+
+        await(table.update("other", old -> "a"));
+        assertThat(await(table.update("other", old -> old + "b"))).isEqualTo("ab");
+        Future<String> update =
+                table.update(
+                        "key",
+                        old -> {
+                            mayCommit.tryComplete();
+                            return old + "!";
+                        });
+        await(committed);
+        assertThat(await(update)).isEqualTo("committed!");
+        await(table.close());
+    }
+
+    @Test
+    void tableCannotUpdateAKeyThatItDoesNotFollow() {
+        TypedTable<String, String> table =
+                await(
+                        typed(create("some"), "some")
+                                .table(new TableViewOptions().setKeyFilter(key -> false)));
+        assertThatThrownBy(() -> table.update("key", old -> "x"))
+                .hasMessageContaining("key filter");
+        await(table.close());
+    }
+
+    @Test
+    void putFindsThePartitionOfItsKey() {
+        cli("topic create seats --partitions 2", "").succeeded();
+        String key = keyInSecondOfTwoPartitions();
+        String put = "put seats --record-key " + key;
+        assertThat(cli(put + " - --if-unchanged-since 0", "a\nb\n").rows()).containsExactly("2");
+        assertThat(cli(put + " c --if-unchanged-since 1", "").failedWith(1))
+                .contains("END 2: the key has changed in seats@1 since offset 1");
+        assertThat(cli(put + " c --expect-offset 2", "").rows()).containsExactly("3");
+        assertThat(cli("", put + " --if-unchanged-since 9 d\n").err())
+                .contains("END 3", "beyond the end");
+        cli("put seats a --if-unchanged-since 0", "").failedWith(2);
+        cli(put + " a --if-unchanged-since 3 --expect-offset 3", "").failedWith(2);
+        for (String option : List.of("--if-unchanged-since 0", "--expect-offset 0")) {
+            assertThat(
+                            cli(
+                                            "put seats - --key-separator : " + option,
+                                            key + ":1\na:1\nb:1\nc:1\n")
+                                    .failedWith(1))
+                    .contains("checks one", "nothing was sent");
+        }
+    }
+
+    private static String keyInSecondOfTwoPartitions() {
+        return Stream.iterate("k", key -> key + "k")
+                .filter(key -> Partitioner.ofKey(Buffer.buffer(key), 2) == 1)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static void awaitPartitions(String topic, int count) {
+        for (int id = 1; id <= 3; id++) {
+            WalrusClient client = nodes.node(id).client();
+            Awaitility.await()
+                    .pollDelay(Duration.ZERO)
+                    .ignoreExceptions()
+                    .until(() -> await(client.partitions(topic)) == count);
+        }
+    }
+
+    private static TypedTopic<String, String> typed(WalrusClient client, String topic) {
+        return client.topic(topic, Codec.string(), Codec.string());
     }
 
     private static WalrusClient create(String topic) {

@@ -11,6 +11,7 @@ import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.ProducerEpoch;
 import io.walrus.node.storage.format.ProducerSequence;
+import io.walrus.node.storage.producer.AppendCondition;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.task.Stages;
@@ -132,7 +133,7 @@ final class AppendBatcher {
                     && command.unpinned() instanceof RecordCommand.Append records) {
                 addRecords(records, topicIdOf(command), originOf(command), i);
             } else if (request instanceof Command command
-                    && command.unpinned() instanceof RecordCommand.AppendIf append) {
+                    && command.unpinned() instanceof RecordCommand.Conditional append) {
                 sendConditional(append, topicIdOf(command), i);
             } else if (request instanceof Command command
                     && command.unpinned() instanceof TransactionCommand.AppendRecords records) {
@@ -332,14 +333,22 @@ final class AppendBatcher {
         add(batch, append.entries().get(0), index);
     }
 
-    private void sendConditional(RecordCommand.AppendIf append, long topicId, int index) {
+    private void sendConditional(RecordCommand.Conditional append, long topicId, int index) {
         sendAll();
         ProducerSequence first =
                 firstOf(append.producer(), append.sequence(), ProducerSequence.Origin.NATIVE);
         var to = new Destination(append.topic(), append.segment(), first.producer(), topicId, true);
         AppendRequest request =
                 request(to, first.sequence(), stored(append.entries(), !first.isNone()), true);
-        sendWhole(to.topic(), Verb.APPENDIF, request.onlyAt(append.expectedOffset()), index);
+        sendWhole(
+                to.topic(),
+                append.verb(),
+                append instanceof RecordCommand.AppendIfUnchanged onKey
+                        ? request.onlyIf(
+                                new AppendCondition(
+                                        onKey.expectedOffset(), true, onKey.partitions()))
+                        : request.onlyAt(append.expectedOffset()),
+                index);
     }
 
     private static ProducerSequence firstOf(

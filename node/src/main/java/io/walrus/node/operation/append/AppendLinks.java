@@ -9,6 +9,7 @@ import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.AppendCondition;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.protocol.BatchCommand;
@@ -17,6 +18,7 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.TransactionCommand;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -99,23 +101,39 @@ final class AppendLinks {
     }
 
     /** The text is part of the protocol, because the receiver reads the end from it. */
-    static String refusalOf(String topic, AppendOutcome.WrongOffset wrong) {
-        return RecordCommand.AppendIf.refusal(topic, wrong.expected(), wrong.end());
+    static String refusalOf(String topic, AppendRequest request, AppendOutcome.WrongOffset wrong) {
+        return request.isConditionalOnKey()
+                ? RecordCommand.AppendIfUnchanged.refusal(
+                        topic, wrong.expected(), wrong.end(), wrong.grownTo())
+                : RecordCommand.AppendIf.refusal(topic, wrong.expected(), wrong.end());
     }
 
     private static PinnedCommand conditionalOf(
             StoredSegment segment, AppendRequest request, List<Buffer> records) {
         ProducerSequence first = request.first();
+        AppendCondition condition = Objects.requireNonNull(request.condition());
+        String topic = segment.topic().name();
+        long producer = first.isNone() ? 0 : first.producer();
+        long sequence = first.isNone() ? 0 : first.sequence();
         return new PinnedCommand(
                 segment.topic().id(),
                 0,
-                new RecordCommand.AppendIf(
-                        segment.topic().name(),
-                        segment.number(),
-                        first.isNone() ? 0 : first.producer(),
-                        first.isNone() ? 0 : first.sequence(),
-                        request.expectedOffset().orElseThrow(),
-                        records));
+                condition.isOnKey()
+                        ? new RecordCommand.AppendIfUnchanged(
+                                topic,
+                                segment.number(),
+                                producer,
+                                sequence,
+                                condition.partitions(),
+                                condition.offset(),
+                                records)
+                        : new RecordCommand.AppendIf(
+                                topic,
+                                segment.number(),
+                                producer,
+                                sequence,
+                                condition.offset(),
+                                records));
     }
 
     private static BatchCommand.Append appendOf(

@@ -382,7 +382,10 @@ final class AppendQueue {
         } else if (outcome instanceof AppendOutcome.OldEpoch fenced) {
             failInFlight(append, ErrorCode.OLD_EPOCH, fenced.why());
         } else if (outcome instanceof AppendOutcome.WrongOffset wrong) {
-            failInFlight(append, ErrorCode.WRONG_OFFSET, AppendLinks.refusalOf(topic, wrong));
+            failInFlight(
+                    append,
+                    ErrorCode.WRONG_OFFSET,
+                    AppendLinks.refusalOf(topic, append.request(), wrong));
         } else if (outcome instanceof Refused refused) {
             ErrorCode code = refused.diskFull() ? ErrorCode.STORAGE_FULL : ErrorCode.STORAGE_FAILED;
             failInFlight(append, code, refused.why());

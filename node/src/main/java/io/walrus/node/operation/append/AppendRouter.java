@@ -1,6 +1,7 @@
 package io.walrus.node.operation.append;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
@@ -11,6 +12,7 @@ import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.operation.read.TopicOffsets;
 import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.operation.wait.Waiters;
@@ -30,6 +32,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -351,7 +354,29 @@ public final class AppendRouter {
                 ProducerHistory earlier,
                 AppendPipeline pipeline,
                 Consumer<AppendOutcome> whenDone) {
-            return store.writers().append(segment, request, earlier, pipeline, whenDone);
+            Consumer<AppendOutcome> listener =
+                    request.isConditionalOnKey()
+                            ? outcome -> whenDone.accept(withTopicOffset(outcome))
+                            : whenDone;
+            return store.writers().append(segment, request, earlier, pipeline, listener);
+        }
+
+        /** The sender needs the topic offset for its next condition. */
+        private AppendOutcome withTopicOffset(AppendOutcome outcome) {
+            if (!(outcome instanceof AppendOutcome.Appended stored)) {
+                return outcome;
+            }
+            var place = new CursorPosition(stored.segment().number(), stored.firstOffset());
+            OptionalLong offset =
+                    metadata.view()
+                            .topic(topic)
+                            .map(known -> TopicOffsets.offsetOf(known, place))
+                            .orElse(OptionalLong.empty());
+            return offset.isPresent()
+                    ? new AppendOutcome.Appended(
+                            stored.segment(), offset.getAsLong(), stored.count(), stored.isRepeat())
+                    : new AppendOutcome.Unknown(
+                            "the records were stored, but their segment has been removed");
         }
 
         @Override

@@ -41,8 +41,18 @@ public sealed interface AppendOutcome {
     /** Nothing was written, because a later epoch of the Kafka producer has records. */
     record OldEpoch(String why) implements AppendOutcome {}
 
-    /** Nothing was written, because the partition ends at another topic offset than expected. */
-    record WrongOffset(long expected, long end) implements AppendOutcome {}
+    /**
+     * Nothing was written, because the condition of the append does not hold.
+     *
+     * @param grownTo the topic's number of partitions if the key was routed by a lower one, or else
+     *     0
+     */
+    record WrongOffset(long expected, long end, int grownTo) implements AppendOutcome {
+
+        public WrongOffset(long expected, long end) {
+            this(expected, end, 0);
+        }
+    }
 
     /**
      * Nothing was written, and a retry fails too until the cause is removed, such as a full disk.

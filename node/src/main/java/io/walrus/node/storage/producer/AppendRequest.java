@@ -5,7 +5,6 @@ import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param isPatient their wait for a leader starts again whenever a patient append before them is
  *     stored
  * @param transaction null outside a transaction
- * @param expectedOffset the topic offset at which the partition must end, if the append is
- *     conditional
+ * @param condition null unless the append is conditional
  */
 public record AppendRequest(
         List<ByteBuffer> payloads,
@@ -37,7 +35,7 @@ public record AppendRequest(
         boolean needsOffset,
         boolean isPatient,
         @Nullable InTransaction transaction,
-        OptionalLong expectedOffset) {
+        @Nullable AppendCondition condition) {
 
     /** Entries that do not need a topic offset. */
     public AppendRequest(
@@ -59,7 +57,7 @@ public record AppendRequest(
                 false,
                 false,
                 null,
-                OptionalLong.empty());
+                null);
     }
 
     /** Plain entries. */
@@ -116,6 +114,11 @@ public record AppendRequest(
 
     /** The same entries as an atomic batch that is stored only at this topic offset. */
     public AppendRequest onlyAt(long topicOffset) {
+        return onlyIf(new AppendCondition(topicOffset, false, 0));
+    }
+
+    /** The same entries as an atomic batch that is stored only if a condition holds. */
+    public AppendRequest onlyIf(AppendCondition required) {
         return new AppendRequest(
                 payloads,
                 true,
@@ -127,11 +130,16 @@ public record AppendRequest(
                 true,
                 isPatient,
                 transaction,
-                OptionalLong.of(topicOffset));
+                required);
     }
 
     public boolean isConditional() {
-        return expectedOffset.isPresent();
+        return condition != null;
+    }
+
+    /** Whether it has a condition on a key. Its result then has a topic offset. */
+    public boolean isConditionalOnKey() {
+        return condition != null && condition.isOnKey();
     }
 
     /** A marker for a segment that this node leads. */
@@ -212,6 +220,6 @@ public record AppendRequest(
                 needsOffset,
                 isPatient,
                 transaction,
-                expectedOffset);
+                condition);
     }
 }

@@ -86,7 +86,7 @@ public final class ProducerMemory {
         return new Account(1, endSegment);
     }
 
-    /** Likewise, for a follower's table. */
+    /** Likewise, for a follower's table, or for another one that is as cheap to drop. */
     public Account newFollowerAccount(Runnable dropTable) {
         return new Account(FOLLOWER_WEIGHT, dropTable);
     }

@@ -316,7 +316,7 @@ public final class ProducerTable {
      * stored after its sender was refused.
      */
     public synchronized long endFor(AppendRequest request, long end) {
-        var condition = new Condition(request.first(), request.expectedOffset().orElseThrow());
+        var condition = new Condition(request.first(), request.condition().offset());
         if (condition.expectedOffset() > end && !request.first().isNone()) {
             premature.putIfAbsent(condition, end);
         }

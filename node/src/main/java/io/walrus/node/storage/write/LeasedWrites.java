@@ -4,10 +4,12 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseGate;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.lease.LeaseVerdict;
 import io.walrus.node.task.Scheduler;
+import io.walrus.protocol.Partition;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -45,6 +47,14 @@ public record LeasedWrites(
                 .segment(segment)
                 .map(SegmentMetadata::baseOffset)
                 .orElse(OptionalLong.empty());
+    }
+
+    @Override
+    public int partitionCountOf(SegmentId segment) {
+        return view.get()
+                .topic(Partition.of(segment.topic()).topic())
+                .map(TopicMetadata::partitions)
+                .orElse(1);
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.walrus.node.storage.engine.AppendOutcome.Unknown;
 import io.walrus.node.storage.engine.StorageFailures;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.AppendCondition;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.producer.ProducerMemory;
 import io.walrus.node.storage.producer.ProducerTable;
@@ -101,6 +102,7 @@ public final class SegmentWriter {
     private final AtomicLong writtenBytes = new AtomicLong();
     private final ProducerTable producers = new ProducerTable();
     private final ProducerMemory.Account memory;
+    private final RecentKeys keys;
     private final WarmTail warmTail = new WarmTail();
 
     public SegmentWriter(
@@ -123,6 +125,7 @@ public final class SegmentWriter {
         this.epoch = epoch;
         this.stream = stream;
         this.memory = budget.newLeaderAccount(this::endEarly);
+        this.keys = new RecentKeys(budget);
         this.wal = wal;
         this.gate = gate;
         this.quorum = quorum;
@@ -230,12 +233,18 @@ public final class SegmentWriter {
     private void writeOrSchedule() {
         if (draining.compareAndSet(false, true)) {
             QueuedAppend next = queue.peek();
-            if (next == null || next.isSmall()) {
+            if (next == null || isSmall(next)) {
                 drain(false);
             } else {
                 workers.execute(() -> drain(true));
             }
         }
+    }
+
+    /** Tracking the keys of a compressed batch means expanding it. */
+    private boolean isSmall(QueuedAppend append) {
+        return append.isSmall()
+                && (append.bytes <= QueuedAppend.AT_ONCE_BYTES_MAX || !keys.isTracking());
     }
 
     /**
@@ -268,7 +277,7 @@ public final class SegmentWriter {
                 } else if (!producers.isNext(next)) {
                     answerNumbered(next);
                 } else if (next.request.isConditional()) {
-                    isDone = writeIfAtEnd(next, mayWait);
+                    isDone = writeConditional(next, mayWait);
                 } else {
                     isDone = write(mayWait ? gather(next) : alone(next), mayWait);
                 }
@@ -357,24 +366,35 @@ public final class SegmentWriter {
      * Compares with the end after the writes in flight, since the batch survives only if they do.
      * Returns false as {@link #write} does.
      */
-    private boolean writeIfAtEnd(QueuedAppend append, boolean mayWait) {
+    private boolean writeConditional(QueuedAppend append, boolean mayWait) {
         OptionalLong base = gate.baseOffsetOf(id);
         if (base.isEmpty()) {
             refuse(append, "the offsets of the segment are unknown");
             return true;
         }
-        long expected = append.request.expectedOffset().orElseThrow();
+        AppendCondition condition = append.request.condition();
+        long expected = condition.offset();
         long end = producers.endFor(append.request, base.getAsLong() + nextOffset);
-        if (end == expected) {
+        int partitions = condition.partitions() == 0 ? 0 : gate.partitionCountOf(id);
+        int grownTo = partitions > condition.partitions() ? partitions : 0;
+        boolean holds =
+                condition.isOnKey()
+                        ? expected <= end && isKeyUnchanged(append, expected - base.getAsLong())
+                        : expected == end;
+        if (holds && grownTo == 0) {
             return write(alone(append), mayWait);
         }
         report(
                 append,
                 () ->
                         confirmEnd(end - base.getAsLong())
-                                ? new AppendOutcome.WrongOffset(expected, end)
+                                ? new AppendOutcome.WrongOffset(expected, end, grownTo)
                                 : new NotHere(id, "the end of the partition is not confirmed"));
         return true;
+    }
+
+    private boolean isKeyUnchanged(QueuedAppend append, long since) {
+        return keys.isUnchanged(append.request.payloads().get(0), since, nextOffset);
     }
 
     /** Whether a refusal may name the end after this many entries, whose writes have ended. */
@@ -578,6 +598,9 @@ public final class SegmentWriter {
                 return null;
             }
             lastWrite = stored;
+            if (keys.isTracking()) {
+                keys.written(write.requests(), nextOffset);
+            }
             feed.written(nextOffset, entries, now);
             nextOffset += entries.size();
             return lastWrite;
@@ -639,6 +662,7 @@ public final class SegmentWriter {
         }
         if (quiet) {
             memory.close();
+            keys.drop();
             drained.complete(null);
         }
     }

@@ -63,6 +63,10 @@ final class WriteBatch {
         return bytes;
     }
 
+    List<AppendRequest> requests() {
+        return appends.stream().map(append -> append.request).toList();
+    }
+
     boolean takes(QueuedAppend next) {
         boolean mayBeCut = !next.request.isAtomic() && !next.request.isJoinedRecords();
         return size < capacity

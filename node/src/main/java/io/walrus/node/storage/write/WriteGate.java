@@ -38,6 +38,11 @@ public interface WriteGate {
         return OptionalLong.empty();
     }
 
+    /** Returns the number of partitions of the segment's topic. */
+    default int partitionCountOf(SegmentId segment) {
+        return 1;
+    }
+
     /** Whether every member can read a header that marks its producer as Kafka's. */
     default boolean marksKafkaProducers() {
         return false;
@@ -69,6 +74,11 @@ public interface WriteGate {
             @Override
             public OptionalLong baseOffsetOf(SegmentId segment) {
                 return gate.baseOffsetOf(segment);
+            }
+
+            @Override
+            public int partitionCountOf(SegmentId segment) {
+                return gate.partitionCountOf(segment);
             }
 
             @Override
