@@ -44,6 +44,7 @@ final class AppendFailures {
                                 INTERNAL,
                                 OUT_OF_ORDER ->
                                 false;
+                        case UNAUTHORIZED -> !ClientLogin.isInterruption(failure);
                         default -> true;
                     };
             default -> true;

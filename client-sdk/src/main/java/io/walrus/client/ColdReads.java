@@ -69,6 +69,11 @@ final class ColdReads {
         return line != null && line.unsent.add(request);
     }
 
+    /** Returns whether a request that is repeated from elsewhere could overtake one of these. */
+    boolean isHoldingBack() {
+        return !lines.isEmpty();
+    }
+
     /**
      * Delivers a reply, unless its request has to be repeated.
      *

@@ -33,11 +33,15 @@ final class Handshake implements FrameHandler {
         private static final long serialVersionUID = 1L;
 
         /** The server's final refusal, or null if another attempt may succeed. */
-        final transient Reply.@Nullable Err refusal;
+        private final transient Reply.@Nullable Err refusal;
 
         LoginFailure(String message, Reply.@Nullable Err refusal) {
             super(message, null, false, false);
             this.refusal = refusal;
+        }
+
+        static Reply.@Nullable Err refusalIn(@Nullable Throwable failure) {
+            return failure instanceof LoginFailure login ? login.refusal : null;
         }
     }
 
@@ -60,7 +64,7 @@ final class Handshake implements FrameHandler {
     /** A node checks a token of its file at once, but may be too busy for any other login. */
     static boolean isNeeded(WalrusClientOptions options) {
         return options.getServerCheck() != null
-                || options.suppliedTokens() != null
+                || options.renewsTokens()
                 || PasswordToken.parse(options.getToken()).isPresent()
                 || WebTokens.looksLikeOne(options.getToken());
     }

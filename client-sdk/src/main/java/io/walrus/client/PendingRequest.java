@@ -27,6 +27,9 @@ final class PendingRequest {
     /** The command, or the read that the connection has sent in its place. */
     Command sent;
 
+    /** How often a node has refused it because a login had ended. */
+    int loginRepeats;
+
     PendingRequest(
             Command command, long bytes, long calledNanos, long patienceMillis, Context caller) {
         this.command = command;

@@ -19,8 +19,9 @@ import java.util.function.Supplier;
  * Decides which failed requests are retried, and when. Streams and workers have their own policies.
  * For other requests that are safe to repeat, use {@link #REPEATABLE}.
  *
- * <p>A failure is transient if it allows a retry, or if a node has not yet learned of a new
- * segment. The pause doubles after each consecutive failure. This class is immutable.
+ * <p>A failure is transient if it allows a retry, if the client has lost its login within the last
+ * minute, or if a node has not yet learned of a new segment. The pause doubles after each
+ * consecutive failure. This class is immutable.
  */
 public final class RetryPolicy {
 
@@ -198,6 +199,7 @@ public final class RetryPolicy {
             return false;
         }
         return WalrusClientException.mayRetry(failure)
+                || ClientLogin.isInterruption(failure)
                 || isUnknownSegment(failure)
                 || (scope != Scope.CURSOR && WalrusClientException.mayHaveHappened(failure));
     }

@@ -13,6 +13,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.ReplyParser;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One conversation with a server: what was sent and has no reply yet, in order. On the connection's
@@ -46,6 +47,12 @@ final class TcpSession implements FrameHandler {
         /** Has {@link #write} called again in a later turn of the event loop. */
         void askForATurn();
 
+        /**
+         * The login has ended, and nothing is in flight. The session closes next, and fails the
+         * refused requests that the owner has not taken.
+         */
+        void onLoginEnded(String token, EndedLogin refused);
+
         /** The connection is gone; {@link #inFlight()} has no replies and gets none. */
         void onLost(TcpSession session, String why, Throwable cause);
     }
@@ -63,13 +70,20 @@ final class TcpSession implements FrameHandler {
     private boolean lost;
     private boolean heard;
 
+    /** The latest token that was sent, or an empty string. */
+    private String token;
+
+    /** Once this is set, the session only awaits the replies to the requests in flight. */
+    private @Nullable EndedLogin endedLogin;
+
     TcpSession(
-            NetSocket socket,
+            TcpConnector.Opened opened,
             String address,
             WalrusClientOptions options,
             ReplyDelivery delivery,
             Owner owner) {
-        this.socket = socket;
+        this.socket = opened.socket();
+        this.token = opened.token();
         this.address = address;
         this.inFlightMax = options.getInFlightMax();
         this.frameBytesMax = options.getFrameBytesMax();
@@ -98,7 +112,7 @@ final class TcpSession implements FrameHandler {
      */
     void write(Deque<PendingRequest> waiting) {
         long compressibleBytes = 0;
-        while (!lost && isOpenFor(waiting)) {
+        while (!lost && endedLogin == null && isOpenFor(waiting)) {
             Buffer out = Buffer.buffer(bytesOfOneWrite(waiting));
             while (isOpenFor(waiting)
                     && out.length() < WRITE_BYTES_MAX
@@ -122,6 +136,7 @@ final class TcpSession implements FrameHandler {
 
     /** Writes an AUTH ahead of the waiting requests, whatever the limits are. */
     void writeLogin(PendingRequest auth) {
+        token = ((Command.Auth) auth.command).token();
         Buffer out = Buffer.buffer();
         CommandWriter.append(out, auth.command, frameBytesMax);
         inFlight.add(auth);
@@ -201,7 +216,12 @@ final class TcpSession implements FrameHandler {
             owner.onHello(reply);
         }
         inFlight.poll();
-        owner.onReply(this, request, reply);
+        if (endedLogin == null && EndedLogin.isShownBy(request, reply) && !token.isEmpty()) {
+            endedLogin = new EndedLogin(delivery);
+        }
+        if (endedLogin == null || !endedLogin.keeps(request, reply)) {
+            owner.onReply(this, request, reply);
+        }
     }
 
     @Override
@@ -215,7 +235,10 @@ final class TcpSession implements FrameHandler {
         }
         frames.parse(read, this);
         delivery.flush();
-        if (!lost) {
+        if (!lost && endedLogin != null && inFlight.isEmpty()) {
+            owner.onLoginEnded(token, endedLogin);
+            abandon(EndedLogin.REASON, null);
+        } else if (!lost) {
             owner.onReplies(this);
         }
     }
@@ -250,6 +273,9 @@ final class TcpSession implements FrameHandler {
         if (!lost) {
             lost = true;
             metrics.connectionClosed();
+            if (endedLogin != null) {
+                endedLogin.fail();
+            }
             owner.onLost(this, why, cause);
         }
     }

@@ -7,9 +7,6 @@ import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
-import io.vertx.core.net.NetClient;
-import io.vertx.core.net.NetClientOptions;
-import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.BatchCommand;
@@ -30,8 +27,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
-import java.util.random.RandomGenerator;
 
 /**
  * Commands over one TCP connection at a time, to the first address that is reachable.
@@ -39,23 +34,17 @@ import java.util.random.RandomGenerator;
  * <p>{@link #send} may be called by any thread and only puts the request into an inbox; everything
  * else happens on one context, which takes all that one turn brought and writes it at once.
  * Requests wait here while there is no connection, and none that was written is ever written again,
- * unless the node has refused it; see {@link ColdReads}.
+ * unless the node has refused it; see {@link ColdReads} and {@link EndedLogin}.
  */
 final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.Owner {
 
     private final Vertx vertx;
     private final Context context;
-
-    /**
-     * Owns the NetClient, and keeps it from being garbage collected. If the verticle owned it,
-     * undeploying would cut the connection before streams have sent their last commits.
-     */
-    private final Context netOwner;
-
     private final WalrusClientOptions options;
     private final boolean isForLongPolls;
     private final List<SocketAddress> addresses;
-    private final HostLookups hosts;
+    private final ClientLogin login;
+    private final TcpConnector connector;
     private final TimeoutClock nanoClock;
     private final ThrottleProbe probe;
     private final BypassConnections bypass;
@@ -82,12 +71,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
 
     // From here on: read and written on the context only.
     private final Deque<PendingRequest> waiting = new ArrayDeque<>();
-    private NetClient net;
     private TcpSession session;
-
-    /** The token with which the latest connection was opened. */
-    private String token = "";
-
     private Runnable stopRenewal = () -> {};
     private Future<Reply> latestRenewal = Future.succeededFuture();
     private boolean connecting;
@@ -108,35 +92,33 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
     private LongConsumer whenThrottled = nanos -> {};
 
     static TcpTransport create(Vertx vertx, Context eventLoop, WalrusClientOptions options) {
+        var login = new ClientLogin(eventLoop, options, System::nanoTime);
         return new TcpTransport(
-                vertx,
-                options,
-                System::nanoTime,
-                new Random(),
-                eventLoop,
-                new HostLookups(vertx),
-                new AtomicBoolean(),
-                false);
+                options, eventLoop, new HostLookups(vertx), login, new AtomicBoolean(), false);
+    }
+
+    /** Returns another connection of the same client. */
+    TcpTransport another(WalrusClientOptions changed) {
+        return new TcpTransport(
+                changed, context, new HostLookups(vertx), login, new AtomicBoolean(), false);
     }
 
     private TcpTransport(
-            Vertx vertx,
             WalrusClientOptions options,
-            LongSupplier nanoClock,
-            RandomGenerator random,
             Context context,
             HostLookups hosts,
+            ClientLogin login,
             AtomicBoolean isOutageLogged,
             boolean isForLongPolls) {
         this.isOutageLogged = isOutageLogged;
-        this.hosts = hosts;
+        this.login = login;
         this.isForLongPolls = isForLongPolls;
-        this.vertx = vertx;
+        this.vertx = context.owner();
         this.context = context;
-        this.netOwner = Contexts.detached(context);
+        this.connector = new TcpConnector(context, options, hosts, login);
         this.options = options;
         this.addresses = options.socketAddresses();
-        this.nanoClock = new TimeoutClock(nanoClock);
+        this.nanoClock = new TimeoutClock(System::nanoTime);
         this.probedNanos = nanoClock.getAsLong();
         this.probe =
                 new ThrottleProbe(
@@ -151,7 +133,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
                 new ReconnectBackoff(
                         options.getReconnectPauseMillisMin(),
                         options.getReconnectPauseMillisMax(),
-                        random);
+                        new Random());
         this.gate = new AdmissionGate(options.getPendingMax(), options.getPendingBytesMax());
         this.delivery = new ReplyDelivery(context, gate);
         this.coldReads = new ColdReads(this, delivery);
@@ -162,14 +144,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
                         context,
                         () ->
                                 new TcpTransport(
-                                        vertx,
-                                        options,
-                                        nanoClock,
-                                        random,
-                                        context,
-                                        hosts,
-                                        isOutageLogged,
-                                        true));
+                                        options, context, hosts, login, isOutageLogged, true));
         this.verticleEnd = UndeployHook.of(context, this::endWithVerticle);
     }
 
@@ -372,6 +347,16 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
     }
 
     @Override
+    public void onLoginEnded(String token, EndedLogin refused) {
+        login.refused(token);
+        // The random pause keeps a user's connections from logging in all at once.
+        failedRounds = 1;
+        if (!coldReads.isHoldingBack()) {
+            lastDeadlineNanos += refused.moveTo(waiting);
+        }
+    }
+
+    @Override
     public void onLost(TcpSession from, String why, Throwable cause) {
         if (from == session) {
             session = null;
@@ -381,6 +366,8 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         String whyThere = why + " (" + from.address() + ")";
         connectFailures.lost(from.address(), why);
         if (!from.hasHeard()) {
+            // With TLS 1.3, this is how a server refuses the client's certificate.
+            connector.reloadCertificates();
             // A balancer or a forwarded port may stand before a server that is gone.
             addressIndex = (addressIndex + 1) % addresses.size();
             failedRounds++;
@@ -459,21 +446,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         if (last != null) {
             last.abandon("the client is closed", null);
         }
-        if (net == null) {
-            ended.tryComplete();
-        } else {
-            net.close().onComplete(done -> ended.tryComplete());
-        }
-    }
-
-    private NetClient net() {
-        if (net == null) {
-            NetClientOptions netOptions =
-                    new NetClientOptions(options.getNetClientOptions())
-                            .setConnectTimeout(options.getConnectTimeoutMillis());
-            net = Contexts.callFrom(netOwner, () -> vertx.createNetClient(netOptions));
-        }
-        return net;
+        connector.close().onComplete(done -> ended.tryComplete());
     }
 
     private void connectSoon() {
@@ -492,59 +465,37 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
             return;
         }
         SocketAddress address = addresses.get(addressIndex);
-        // A proxy resolves the name itself.
-        boolean isProxied = options.getNetClientOptions().getProxyOptions() != null;
-        (isProxied ? Future.succeededFuture(address) : hosts.resolve(address))
-                .compose(resolved -> nextToken().compose(next -> open(resolved, next)))
+        connector
+                .open(address, options.getServerCheck() == null ? null : this::checkServer)
                 .onComplete(
-                        socket -> onConnected(socket, address),
+                        opened -> onConnected(opened, address),
                         failure -> onConnectFailed(address, failure, tried));
     }
 
-    private Future<String> nextToken() {
-        SuppliedTokens supplied = options.suppliedTokens();
-        return supplied == null
-                ? Future.succeededFuture(options.getToken())
-                : Future.fromCompletionStage(
-                        supplied.get(options.getRequestTimeoutMillis()), context);
-    }
-
-    private Future<NetSocket> open(SocketAddress resolved, String nextToken) {
+    private void onConnected(TcpConnector.Opened opened, SocketAddress address) {
         if (ended.future().isComplete()) {
-            return Future.failedFuture("the client is closed");
-        }
-        ServerCheck check = options.getServerCheck() == null ? null : this::checkServer;
-        token = nextToken;
-        Future<NetSocket> opened = net().connect(resolved);
-        return Handshake.isNeeded(options)
-                ? opened.compose(
-                        socket -> Handshake.run(vertx, socket, options, token, check).map(socket))
-                : opened;
-    }
-
-    private void onConnected(NetSocket socket, SocketAddress address) {
-        if (ended.future().isComplete()) {
-            socket.close();
+            opened.socket().close();
             return;
         }
-        TcpSession fresh = new TcpSession(socket, address.toString(), options, delivery, this);
+        TcpSession fresh = new TcpSession(opened, address.toString(), options, delivery, this);
         fresh.start();
         connecting = false;
         heardNanos = nanoClock.getAsLong();
         probedNanos = heardNanos;
         session = fresh;
-        SuppliedTokens supplied = options.suppliedTokens();
-        if (supplied != null) {
+        if (options.renewsTokens()) {
             var renewal =
                     new TokenRenewal(
                             context,
-                            supplied,
+                            options.suppliedTokens(),
                             options.getRequestTimeoutMillis(),
-                            token,
+                            opened.token(),
                             next -> renew(fresh, next));
             stopRenewal = renewal::stop;
-        } else if (!token.isEmpty() && !Handshake.isNeeded(options)) {
-            authenticate(fresh, token);
+        } else if (opened.needsAuth()) {
+            authenticate(fresh, opened.token())
+                    .expecting(Reply.Ok.class::isInstance)
+                    .onSuccess(ok -> login.accepted());
         }
         pump();
     }
@@ -588,8 +539,9 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         options.getMetrics().connectionFailed();
         connectFailures.refused(address.toString(), failure);
         addressIndex = (addressIndex + 1) % addresses.size();
-        if (failure instanceof Handshake.LoginFailure login && login.refusal != null) {
-            onLoginRefused(login.refusal);
+        Reply.Err refusal = login.replyAfter(failure);
+        if (refusal != null) {
+            onLoginRefused(refusal);
             return;
         }
         if (tried + 1 < addresses.size()) {
@@ -608,10 +560,6 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
 
     /** The waiting requests get the reason, and never run as an anonymous client's. */
     private void onLoginRefused(Reply.Err refusal) {
-        SuppliedTokens supplied = options.suppliedTokens();
-        if (supplied != null) {
-            supplied.refused(token);
-        }
         failedRounds++;
         connecting = false;
         for (PendingRequest request = waiting.poll(); request != null; request = waiting.poll()) {
@@ -719,7 +667,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
                         .setAddresses(to)
                         .setConnectRoundsMax(1)
                         .setMetrics(ClientMetrics.NONE);
-        TcpTransport connection = create(vertx, context, quiet);
+        TcpTransport connection = another(quiet);
         connection.addressIndex = addressIndex % to.size();
         connection.mayBypass = false;
         return connection;

@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.function.Function;
 
@@ -12,11 +13,17 @@ import java.util.function.Function;
 final class TokenRenewal {
     private static final long RETRY_MILLIS = 1_000;
 
+    /** A refused token is sent again after at most this many calls of the supplier. */
+    private static final int SKIPS_MAX = 30;
+
     private final Context context;
     private final SuppliedTokens tokens;
     private final long timeoutMillis;
     private final Function<String, Future<Reply>> send;
     private String sent;
+    private String refused = "";
+    private int skips;
+    private int skipsLeft;
     private long timerId = -1;
     private boolean isStopped;
 
@@ -52,6 +59,12 @@ final class TokenRenewal {
     }
 
     private void use(String token) {
+        if (token.equals(refused) && skipsLeft > 0) {
+            skipsLeft--;
+            tokens.refused(token);
+            renewAfter(RETRY_MILLIS);
+            return;
+        }
         renewAfter(tokens.millisUntilDue(token));
         if (!isStopped && !token.equals(sent)) {
             sent = token;
@@ -60,7 +73,12 @@ final class TokenRenewal {
     }
 
     private void onReply(String token, Reply reply) {
-        if (reply instanceof Reply.Err && token.equals(sent)) {
+        if (reply instanceof Reply.Err err && token.equals(sent)) {
+            if (err.code() == ErrorCode.UNAUTHORIZED) {
+                skips = token.equals(refused) ? Math.min(SKIPS_MAX, 2 * skips + 1) : 0;
+                skipsLeft = skips;
+                refused = token;
+            }
             tokens.refused(token);
             sent = "";
             renewAfter(RETRY_MILLIS);

@@ -6,6 +6,7 @@ import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.core.tracing.TracingPolicy;
 import io.walrus.internal.PasswordToken;
+import io.walrus.internal.TokenReload;
 import io.walrus.protocol.FrameParser;
 import java.util.ArrayList;
 import java.util.List;
@@ -336,8 +337,9 @@ public final class WalrusClientOptions {
      *
      * <p>The client calls the supplier before its first connection, and again when half of a
      * token's remaining time has passed, or after a minute if the token is not a JWT with an
-     * expiry. It sends each new token on all open connections. While the supplier fails, the client
-     * uses the previous token until that expires.
+     * expiry. It also calls it when a node ends a login or refuses a token. It sends each new token
+     * on all open connections. While the supplier fails, the client uses the previous token until
+     * that expires.
      *
      * <p>The supplier runs on an event loop, so it must not block, and it must answer within the
      * request timeout. Copies of these options share its tokens.
@@ -347,9 +349,16 @@ public final class WalrusClientOptions {
                 new SuppliedTokens(
                         Objects.requireNonNull(tokenSupplier, "tokenSupplier"),
                         System::currentTimeMillis);
-        this.token = "";
-        this.hasLogin = false;
+        if (renewsTokens()) {
+            this.token = "";
+            this.hasLogin = false;
+        }
         return this;
+    }
+
+    /** Returns whether all tokens come from the supplier, and are renewed on open connections. */
+    boolean renewsTokens() {
+        return suppliedTokens != null && !(suppliedTokens.supplier() instanceof TokenReload);
     }
 
     @Nullable SuppliedTokens suppliedTokens() {

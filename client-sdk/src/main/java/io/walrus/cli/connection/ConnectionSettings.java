@@ -22,6 +22,7 @@ import io.walrus.text.HostPort;
 import io.walrus.text.PathText;
 import io.walrus.text.TextFile;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
@@ -29,6 +30,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -230,7 +232,9 @@ public final class ConnectionSettings {
         }
         net.setSsl(true).setHostnameVerificationAlgorithm("HTTPS");
         if (has(TLS_CA)) {
-            net.setTrustOptions(new PemTrustOptions().addCertValue(pem(TLS_CA)));
+            var trusted = new PemTrustOptions();
+            addPem(TLS_CA, trusted::addCertPath, trusted::addCertValue);
+            net.setTrustOptions(trusted);
         }
         if (has(TLS_CERT) != has(TLS_KEY)) {
             throw misused(
@@ -238,10 +242,29 @@ public final class ConnectionSettings {
                             + source(has(TLS_CERT) ? TLS_CERT : TLS_KEY));
         }
         if (has(TLS_CERT)) {
-            net.setKeyCertOptions(
-                    new PemKeyCertOptions().setCertValue(pem(TLS_CERT)).setKeyValue(pem(TLS_KEY)));
+            var own = new PemKeyCertOptions();
+            addPem(TLS_CERT, own::setCertPath, own::setCertValue);
+            addPem(TLS_KEY, own::setKeyPath, own::setKeyValue);
+            net.setKeyCertOptions(own);
         }
         return net;
+    }
+
+    /** A pipe can be read only once. */
+    boolean isRegularFile(ConnectionSetting setting) {
+        return has(setting) && Files.isRegularFile(Path.of(text(setting)));
+    }
+
+    /** With a path, the client finds a renewed file, but it cannot convert another encoding. */
+    private void addPem(
+            ConnectionSetting setting, Consumer<String> byPath, Consumer<Buffer> byValue) {
+        Buffer converted = pem(setting);
+        Path file = Path.of(text(setting)).toAbsolutePath();
+        if (isRegularFile(setting) && file.toFile().length() == converted.length()) {
+            byPath.accept(file.toString());
+        } else {
+            byValue.accept(converted);
+        }
     }
 
     private Buffer pem(ConnectionSetting setting) {

@@ -10,10 +10,11 @@ import static io.walrus.cli.connection.ConnectionSettings.misused;
 import io.vertx.core.Future;
 import io.walrus.cli.CliStreams;
 import io.walrus.client.WalrusClientOptions;
+import io.walrus.internal.PasswordToken;
+import io.walrus.internal.TokenReload;
 import io.walrus.internal.WebTokens;
 import io.walrus.text.TextFile;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Optional;
@@ -83,24 +84,35 @@ public final class Credentials {
                         settings.source(LOGIN)
                                 + " needs a password; use --login-password-file or WALRUS_LOGIN_PASSWORD, or type it at a terminal");
             }
-            return options.setLogin(settings.text(LOGIN), password);
+            return reloading(options.setLogin(settings.text(LOGIN), password), settings);
         }
         String token = token(settings).orElse("");
         return isRenewable(settings, token)
                 ? options.setTokenSupplier(() -> reread(settings))
-                : options.setToken(token);
+                : reloading(options.setToken(token), settings);
+    }
+
+    private static WalrusClientOptions reloading(
+            WalrusClientOptions options, ConnectionSettings settings) {
+        TokenReload reload = () -> reread(settings);
+        return settings.isRegularFile(TOKEN_FILE) || settings.isRegularFile(LOGIN_PASSWORD_FILE)
+                ? options.setTokenSupplier(reload)
+                : options;
     }
 
     private static Future<String> reread(ConnectionSettings settings) {
         return Future.fromCompletionStage(
-                CompletableFuture.supplyAsync(() -> token(settings).orElseThrow()));
+                CompletableFuture.supplyAsync(() -> currentToken(settings)));
     }
 
-    /** A pipe can be read only once. */
+    private static String currentToken(ConnectionSettings settings) {
+        return settings.has(LOGIN)
+                ? new PasswordToken(settings.text(LOGIN), password(settings).orElseThrow()).text()
+                : token(settings).orElseThrow();
+    }
+
     private static boolean isRenewable(ConnectionSettings settings, String token) {
-        return settings.has(TOKEN_FILE)
-                && WebTokens.expiryMillis(token).isPresent()
-                && Files.isRegularFile(Path.of(settings.text(TOKEN_FILE)));
+        return settings.isRegularFile(TOKEN_FILE) && WebTokens.expiryMillis(token).isPresent();
     }
 
     private static void check(ConnectionSettings settings) {

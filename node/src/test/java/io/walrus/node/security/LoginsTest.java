@@ -10,28 +10,43 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.net.NetClientOptions;
+import io.vertx.core.net.PemKeyCertOptions;
+import io.vertx.core.net.PemTrustOptions;
 import io.walrus.client.ClientMetrics;
+import io.walrus.client.GroupWorkerOptions;
+import io.walrus.client.TableView;
+import io.walrus.client.TopicGroup;
+import io.walrus.client.TopicGroupOptions;
+import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.internal.PasswordToken;
 import io.walrus.metadata.Acl;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.Acl.Resource;
+import io.walrus.metadata.ChangeAccess;
 import io.walrus.node.AuditLines;
 import io.walrus.node.CliResult;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.Policies;
 import io.walrus.node.RawClient;
 import io.walrus.node.adapter.kafka.RawKafkaClient;
+import io.walrus.protocol.TopicRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.auth.login.AppConfigurationEntry;
@@ -198,6 +213,81 @@ final class LoginsTest {
     }
 
     @Test
+    void applicationOutlivesItsPasswordAndItsUser() {
+        Policies.createUser(node.node(), "shop", "pencil");
+        Policies.add(
+                node.node(),
+                Acl.allow("shop", Operation.ALL, Resource.TOPIC, "*"),
+                Acl.allow("shop", Operation.ALL, Resource.GROUP, "*"));
+        // Another spelling of the address gives the appends a connection of their own.
+        WalrusClient client =
+                WalrusClient.create(
+                        vertx,
+                        options()
+                                .setAddresses("localhost:" + node.node().clientPort())
+                                .setLogin("shop", "pencil"));
+        client.register("sales").await();
+        var read = new CopyOnWriteArrayList<String>();
+        Set<String> handled = ConcurrentHashMap.newKeySet();
+        client.reader("sales", new TopicReaderOptions().setCursor("c"))
+                .handler(entry -> read.add(entry.payload().toString()));
+        TableView table = client.table("sales").await();
+        TopicGroup group = client.group("sales", "g");
+        group.create(new TopicGroupOptions()).await();
+        group.work(
+                new GroupWorkerOptions(),
+                entry -> Future.succeededFuture(handled.add(entry.payload().toString())));
+        var sent = new ArrayList<String>();
+        Runnable append =
+                () -> {
+                    for (int i = 0; i < 20; i++) {
+                        String value = "v" + sent.size();
+                        sent.add(value);
+                        client.appendRecord("sales", TopicRecord.of(value, value));
+                    }
+                };
+        Runnable awaitAll =
+                () ->
+                        await().atMost(Duration.ofSeconds(45))
+                                .untilAsserted(
+                                        () -> {
+                                            assertThat(read).isEqualTo(sent);
+                                            assertThat(handled).hasSameSizeAs(sent);
+                                            assertThat(table.asMap()).hasSameSizeAs(sent);
+                                        });
+
+        append.run();
+        Policies.createUser(node.node(), "shop", "pencil");
+        append.run();
+        assertThat(client.topics().await()).contains("sales");
+        awaitAll.run();
+
+        deleteUser("shop");
+        append.run();
+        // This wakes the long polls, so that they are refused too.
+        node.node().client().appendRecord("sales", TopicRecord.of("other", "other")).await();
+        sent.add(read.size(), "other");
+        for (int i = 0; i < 3; i++) {
+            assertThatThrownBy(() -> client.topics().await()).hasMessageContaining("UNAUTHORIZED");
+        }
+        Policies.createUser(node.node(), "shop", "pencil");
+        awaitAll.run();
+        client.close().await();
+    }
+
+    private void deleteUser(String user) {
+        Policies.apply(
+                node.node(),
+                ChangeAccess.ofCredentials(
+                        Stream.of("SCRAM-SHA-256", "SCRAM-SHA-512")
+                                .map(
+                                        name ->
+                                                new ChangeAccess.Credential(
+                                                        user, name, Optional.empty()))
+                                .toList()));
+    }
+
+    @Test
     void renewalCannotChangeTheUser() throws IOException {
         try (RawClient client = node.connect();
                 var kafka = new RawKafkaClient(node.node().kafkaPort())) {
@@ -298,6 +388,7 @@ final class LoginsTest {
                                             "")
                                     .err())
                     .contains("UNAUTHORIZED");
+            assertRenewedCertificateIsUsed(pem, address);
             try (Admin admin =
                     Admin.create(
                             Map.of(
@@ -318,6 +409,34 @@ final class LoginsTest {
                 assertThat(admin.listTopics().names().get()).containsExactly("orders");
             }
         }
+    }
+
+    private void assertRenewedCertificateIsUsed(PemFiles pem, String address) throws IOException {
+        pem.selfSigned("other");
+        var tls =
+                new NetClientOptions()
+                        .setSsl(true)
+                        .setHostnameVerificationAlgorithm("HTTPS")
+                        .setTrustOptions(
+                                new PemTrustOptions().addCertPath(pem.crt("ca").toString()))
+                        .setKeyCertOptions(
+                                new PemKeyCertOptions()
+                                        .setCertPath(pem.crt("other").toString())
+                                        .setKeyPath(pem.key("other").toString()));
+        WalrusClient client =
+                WalrusClient.create(
+                        vertx,
+                        options()
+                                .setAddresses(address)
+                                .setNetClientOptions(tls)
+                                .setConnectRoundsMax(1));
+        assertThatThrownBy(() -> client.topics().await()).isInstanceOf(WalrusClientException.class);
+
+        Files.write(pem.crt("other"), Files.readAllBytes(pem.crt("shop")));
+        Files.write(pem.key("other"), Files.readAllBytes(pem.key("shop")));
+
+        assertThat(client.topics().await()).containsExactly("orders");
+        client.close().await();
     }
 
     private static boolean hasReauthenticated(KafkaProducer<?, ?> producer) {

@@ -9,6 +9,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
+import io.walrus.internal.KeepAlive;
 import io.walrus.node.task.OutOfMemory;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -30,6 +31,7 @@ public final class NettyChannel implements ClientSocket {
     public NettyChannel(NetSocket socket) {
         this.netty = ((NetSocketInternal) socket).channelHandlerContext();
         this.usesTls = socket.isSsl();
+        KeepAlive.enable(socket);
     }
 
     /** The reader runs outside any Vert.x context. */

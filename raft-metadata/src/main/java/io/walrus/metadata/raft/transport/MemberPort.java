@@ -274,6 +274,7 @@ public final class MemberPort {
                         now ->
                                 hosts.resolve(SocketAddress.inetSocketAddress(port, host))
                                         .compose(client::connect)
+                                        .onSuccess(KeepAlive::enable)
                                         .onComplete(opened));
     }
 
@@ -282,6 +283,7 @@ public final class MemberPort {
             socket.close();
             return;
         }
+        KeepAlive.enable(socket);
         PortSession session =
                 new PortSession(socket, policy, security, challenge(), this::dispatch);
         sessions.add(session);

@@ -3,10 +3,15 @@ package io.walrus.metadata.raft.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.netty.channel.ChannelConfig;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.socket.nio.NioChannelOption;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.ClientSSLOptions;
+import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.raft.Members;
@@ -26,6 +31,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import jdk.net.ExtendedSocketOptions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -118,6 +124,25 @@ final class PortTest {
         closed.connect(1, "127.0.0.1", told::complete);
 
         assertThat(told.get(WAIT_MILLIS, TimeUnit.MILLISECONDS).failed()).isTrue();
+    }
+
+    @Test
+    void idleConnectionIsProbed() throws Exception {
+        NetServer silent = vertx.createNetServer().connectHandler(socket -> {});
+        int port = silent.listen(0, "127.0.0.1").await().actualPort();
+        var opened = new CompletableFuture<AsyncResult<NetSocket>>();
+
+        server.connect(port, "127.0.0.1", opened::complete);
+
+        ChannelConfig config =
+                ((NetSocketInternal) opened.get().result())
+                        .channelHandlerContext()
+                        .channel()
+                        .config();
+        assertThat(config.getOption(ChannelOption.SO_KEEPALIVE)).isTrue();
+        assertThat(config.getOption(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE)))
+                .isLessThanOrEqualTo(30);
+        silent.close().await();
     }
 
     @Test
