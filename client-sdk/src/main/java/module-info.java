@@ -10,9 +10,12 @@ module io.walrus.client {
     // Vert.x needs Jackson for JSON but declares it as optional. Replies such as STATE and METRICS
     // are JSON, and so are options.
     requires transitive com.fasterxml.jackson.core;
-    // Vert.x brings these two, which HostLookups uses.
+    // Vert.x brings these three, which HostLookups and KeepAlive use.
     requires io.netty.common;
     requires io.netty.resolver;
+    requires io.netty.transport;
+    // Without this module, sockets have no options for the timing of keepalive probes.
+    requires jdk.net;
     requires static transitive info.picocli;
     requires static HdrHistogram;
     requires static org.jline;

@@ -54,6 +54,8 @@ class ClientDependencyRulesTest {
                     .and()
                     .doNotHaveSimpleName("HostLookups")
                     .and()
+                    .doNotHaveSimpleName("KeepAlive")
+                    .and()
                     .doNotHaveSimpleName("NettyCheck")
                     .should()
                     .dependOnClassesThat()

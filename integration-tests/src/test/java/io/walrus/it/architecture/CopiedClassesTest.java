@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The client, the log engine and the metadata are separate libraries that depend on no other
- * module. Two small classes therefore exist twice, and a fix must reach both copies.
+ * module. A few small classes therefore exist twice, and a fix must reach both copies.
  */
 class CopiedClassesTest {
 
@@ -19,6 +19,12 @@ class CopiedClassesTest {
     void hostLookupsAreTheSameInTheClientAndTheMetadata() throws IOException {
         assertThat(code("raft-metadata", "metadata/raft/transport/HostLookups"))
                 .isEqualTo(code("client-sdk", "client/HostLookups"));
+    }
+
+    @Test
+    void keepAliveIsTheSameInTheClientAndTheMetadata() throws IOException {
+        assertThat(code("raft-metadata", "metadata/raft/transport/KeepAlive"))
+                .isEqualTo(code("client-sdk", "internal/KeepAlive"));
     }
 
     @Test
