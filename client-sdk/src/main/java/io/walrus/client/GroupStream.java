@@ -5,8 +5,12 @@ import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.streams.ReadStream;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand.GiveBack;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collector;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +39,9 @@ public final class GroupStream implements ReadStream<TakenEntry> {
     private final TakeOptions options;
     private final HeldEntries held;
     private final PullStream<TakenEntry> stream;
+
+    /** Null unless the stream feeds a publisher. It is set before the stream starts. */
+    private volatile @Nullable Confirmations confirmations;
 
     GroupStream(Vertx vertx, TopicGroup group, TakeOptions options) {
         this.context = Contexts.ofCaller(vertx);
@@ -100,6 +107,71 @@ public final class GroupStream implements ReadStream<TakenEntry> {
         return stream.collect(collector);
     }
 
+    StreamPublisher.Feed<TakenEntry> feed() {
+        var feed = new Confirmations();
+        confirmations = feed;
+        return feed;
+    }
+
+    /** Keeps holding the entries that a subscriber has not settled. The lock guards the map. */
+    private final class Confirmations implements StreamPublisher.Feed<TakenEntry> {
+
+        /** In the order of delivery. An entry cannot be the key, because two may be equal. */
+        private final Map<Object, TakenEntry> unsettled = new LinkedHashMap<>();
+
+        /** Also counts the entries whose outcome is still being sent. */
+        private final AtomicInteger inFlight = new AtomicInteger();
+
+        @Override
+        public PullStream<TakenEntry> stream() {
+            return stream;
+        }
+
+        @Override
+        public synchronized StreamPublisher.Settlement defer(TakenEntry entry) {
+            var key = new Object();
+            unsettled.put(key, entry);
+            inFlight.incrementAndGet();
+            return failure -> {
+                release(key, entry);
+                return RetryPolicy.GROUP
+                        .retry(
+                                eventLoop,
+                                group.metrics(),
+                                () -> !stream.isStopped(),
+                                () -> send(entry, failure))
+                        .andThen(answer -> onAnswered());
+            };
+        }
+
+        private synchronized void release(Object key, TakenEntry entry) {
+            unsettled.remove(key);
+            held.remove(entry);
+        }
+
+        private Future<?> send(TakenEntry entry, @Nullable Throwable failure) {
+            if (failure == null) {
+                return group.acknowledge(entry);
+            }
+            int delayMillis = new GroupWorkerOptions().delayMillisAfter(entry.deliveries());
+            return group.giveBack(List.of(entry), delayMillis, failure.toString());
+        }
+
+        private void onAnswered() {
+            inFlight.decrementAndGet();
+            stream.wake();
+        }
+
+        /**
+         * Lets the hold on the oldest entry expire, which counts as a delivery. If that entry has
+         * made the subscriber fail, it thus becomes a dead letter eventually, unlike those that
+         * were only queued behind it.
+         */
+        synchronized void abandonOldest() {
+            unsettled.values().stream().findFirst().ifPresent(held::remove);
+        }
+    }
+
     private final class Takes implements PullStream.Source<TakenEntry> {
 
         private Future<?> failedEntryReturned = Future.succeededFuture();
@@ -111,6 +183,13 @@ public final class GroupStream implements ReadStream<TakenEntry> {
             int entries = (int) Math.min(demand, options.getEntriesMax());
             TakeOptions take = new TakeOptions(options).setEntriesMax(entries);
             return Contexts.callFrom(eventLoop, () -> group.take(take).onSuccess(this::hold));
+        }
+
+        /** One request must be able to extend all holds. */
+        @Override
+        public long room() {
+            Confirmations feed = confirmations;
+            return feed == null ? Long.MAX_VALUE : Command.BATCH_ENTRIES_MAX - feed.inFlight.get();
         }
 
         private void hold(List<TakenEntry> entries) {
@@ -126,7 +205,9 @@ public final class GroupStream implements ReadStream<TakenEntry> {
 
         @Override
         public void onHandled(TakenEntry entry) {
-            held.remove(entry);
+            if (confirmations == null) {
+                held.remove(entry);
+            }
         }
 
         @Override
@@ -137,6 +218,10 @@ public final class GroupStream implements ReadStream<TakenEntry> {
 
         @Override
         public Future<?> close() {
+            Confirmations feed = confirmations;
+            if (feed != null) {
+                feed.abandonOldest();
+            }
             group.untrack(held);
             return Future.join(
                     failedEntryReturned, group.giveBack(held.close(), 0, GiveBack.UNHANDLED));

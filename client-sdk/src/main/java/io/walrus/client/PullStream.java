@@ -31,6 +31,14 @@ final class PullStream<T> implements PullLoop.Owner<T> {
         /** Requests the next batch. The demand is at least 1. */
         Future<List<T>> pull(long demand);
 
+        /**
+         * Returns how many more entries may be unconfirmed. At 0, the stream requests nothing until
+         * it is {@linkplain PullStream#wake woken}.
+         */
+        default long room() {
+            return Long.MAX_VALUE;
+        }
+
         /** Starts the span for handling an entry, or returns null if the entry is not traced. */
         default @Nullable Span startSpan(T entry) {
             return null;
@@ -80,7 +88,8 @@ final class PullStream<T> implements PullLoop.Owner<T> {
     /** Nothing more is requested, and the stream ends once its buffer is empty. */
     private boolean isExhausted;
 
-    private boolean isClosing;
+    private volatile boolean isClosing;
+    private boolean hasWarnedOfLimit;
     private @Nullable Throwable failure;
 
     /** The stream has ended, but the handler for that outcome has not been set yet. */
@@ -156,6 +165,16 @@ final class PullStream<T> implements PullLoop.Owner<T> {
         isExhausted = true;
     }
 
+    boolean hasBuffered() {
+        return !buffer.isEmpty();
+    }
+
+    /** Completes when the stream has ended and cleaned up. */
+    Future<Void> closed() {
+        return closed.future();
+    }
+
+    /** Any thread may call this. */
     boolean isStopped() {
         return isClosing || isCancelled || abortCause != null;
     }
@@ -164,7 +183,19 @@ final class PullStream<T> implements PullLoop.Owner<T> {
     public @Nullable Future<List<T>> pull() {
         long wanted = demand.get();
         boolean isReady = wanted > 0 && buffer.isEmpty() && !isDelivering;
-        return isReady && !isExhausted && !isStopped() ? source.pull(wanted) : null;
+        if (!isReady || isExhausted || isStopped()) {
+            return null;
+        }
+        long room = source.room();
+        if (room <= 0 && !hasWarnedOfLimit) {
+            hasWarnedOfLimit = true;
+            PullLoop.LOGGER.log(
+                    Level.WARNING,
+                    "The {0} has reached its limit of unconfirmed entries, and waits for its"
+                            + " subscriber. Call confirm() or reject() on every delivery.",
+                    name);
+        }
+        return room > 0 ? source.pull(Math.min(wanted, room)) : null;
     }
 
     @Override
@@ -204,7 +235,8 @@ final class PullStream<T> implements PullLoop.Owner<T> {
         return closed.future();
     }
 
-    private void wake() {
+    /** Makes the stream check whether it can continue. Any thread may call this. */
+    void wake() {
         Contexts.run(context, this::advance);
     }
 

@@ -1,6 +1,7 @@
 package io.walrus.client;
 
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import java.util.ArrayDeque;
@@ -23,7 +24,10 @@ final class ReaderCursor {
     private final String name;
     private Place delivered;
 
-    /** The writes of a pipe that are not confirmed yet. Its back-pressure bounds their number. */
+    /**
+     * The entries from the first unconfirmed one on. A pipe's back-pressure or {@link
+     * TopicReader#UNCONFIRMED_MAX} bounds their number.
+     */
     private final Deque<Write> writes = new ArrayDeque<>();
 
     /** Where it stands as far as this reader knows. */
@@ -35,6 +39,9 @@ final class ReaderCursor {
     private boolean isStored;
     private boolean serverSeeks = true;
     private Future<Void> underWay = Future.succeededFuture();
+
+    /** The commit that has not started yet, which later callers share. */
+    private @Nullable Future<Void> queuedCommit;
 
     ReaderCursor(WalrusClient client, String topic, String name) {
         this.client = client;
@@ -76,9 +83,15 @@ final class ReaderCursor {
         if (write == null && writes.isEmpty()) {
             delivered = next;
         } else {
-            writes.add(new Write(next, write == null ? Future.succeededFuture() : write));
+            writes.add(new Write(next, write == null ? writes.removeLast().done() : write));
             passFinishedWrites();
         }
+    }
+
+    /** Returns the number of entries that the cursor may not pass yet. */
+    int unconfirmed() {
+        passFinishedWrites();
+        return writes.size();
     }
 
     private void passFinishedWrites() {
@@ -89,7 +102,24 @@ final class ReaderCursor {
 
     /** Stores the newest place behind the commit under way; nothing to store is done at once. */
     Future<Void> commit() {
-        underWay = underWay.otherwiseEmpty().compose(done -> inPartition(this::commitNow));
+        if (queuedCommit != null) {
+            return queuedCommit;
+        }
+        Future<Void> previous = underWay;
+        Promise<Void> done = Promise.promise();
+        queuedCommit = done.future();
+        underWay = done.future();
+        previous.transform(
+                        finished -> {
+                            queuedCommit = null;
+                            return inPartition(this::commitNow);
+                        })
+                .onComplete(done);
+        return done.future();
+    }
+
+    /** Completes when the requests so far have been answered. */
+    Future<Void> idle() {
         return underWay;
     }
 

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -454,6 +455,24 @@ public final class TopicGroup {
         // Checks the options here, where the caller gets the exception.
         takeCommand(options);
         return new GroupStream(vertx, this, new TakeOptions(options));
+    }
+
+    /**
+     * Returns a Reactive Streams publisher that takes entries on demand. Each subscriber gets its
+     * own {@link #stream}, which holds up to 2,000 entries until they are confirmed or rejected.
+     *
+     * <p>When a subscription ends, its oldest unconfirmed entry may be the cause, so that entry's
+     * hold is left to expire. The others are given back, and their deliveries do not count.
+     */
+    public Flow.Publisher<Delivery<TakenEntry>> publisher(TakeOptions options) {
+        return StreamPublisher.ofDeliveries(feeds(options), entry -> entry);
+    }
+
+    Supplier<StreamPublisher.Feed<TakenEntry>> feeds(TakeOptions options) {
+        var own = new TakeOptions(options);
+        // Checks the options here, where the caller gets the exception.
+        takeCommand(own);
+        return () -> stream(own).feed();
     }
 
     /**

@@ -13,6 +13,7 @@ import io.walrus.protocol.TopicName;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
@@ -63,6 +64,9 @@ public final class TopicReader implements ReadStream<Entry> {
 
     static final int WAIT_MILLIS = 20_000;
 
+    /** A publisher stops reading when its cursor is held back by this many entries. */
+    static final int UNCONFIRMED_MAX = 65_536;
+
     /** How often a reader that has nothing to commit checks whether its cursor was moved. */
     private static final int LOOK_MILLIS = 2_000;
 
@@ -75,6 +79,7 @@ public final class TopicReader implements ReadStream<Entry> {
     private final Tracing tracing;
     private final ClientMetrics metrics;
     private final PullStream<Entry> stream;
+    private final Reads reads = new Reads();
     private final boolean hasCursor;
 
     /** Null unless the options have ends. */
@@ -106,7 +111,7 @@ public final class TopicReader implements ReadStream<Entry> {
         this.options = options;
         this.hasCursor = !options.getCursor().isEmpty();
         this.policy = RetryPolicy.of(options);
-        this.stream = new PullStream<>(context, "reader of " + topic, policy, metrics, new Reads());
+        this.stream = new PullStream<>(context, "reader of " + topic, policy, metrics, reads);
         partitions.add(open(topic, options.getTopicId(), options));
         this.ranges = options.getEnds().isEmpty() ? null : openRanges();
     }
@@ -261,6 +266,10 @@ public final class TopicReader implements ReadStream<Entry> {
         return Contexts.onCaller(committed.future());
     }
 
+    StreamPublisher.Feed<Entry> feed() {
+        return new Confirmations();
+    }
+
     /** Ends the stream with a failure, on the reader's context. */
     void abort(Throwable failure) {
         stream.abort(failure);
@@ -306,6 +315,59 @@ public final class TopicReader implements ReadStream<Entry> {
         return requests.size() == 1 ? requests.get(0) : Future.join(requests).mapEmpty();
     }
 
+    /** Holds the cursor back until a subscriber has confirmed its entries. */
+    private final class Confirmations implements StreamPublisher.Feed<Entry> {
+
+        /** Another reader has taken over the cursor. Confined to the context. */
+        private boolean isRetired;
+
+        @Override
+        public PullStream<Entry> stream() {
+            return stream;
+        }
+
+        @Override
+        public StreamPublisher.Settlement defer(Entry entry) {
+            ReaderCursor cursor = reads.partitionOf(entry).cursor();
+            Promise<Void> processed = Promise.promise();
+            if (cursor != null) {
+                reads.isLimited = true;
+                cursor.delivered(
+                        new Place(entry.segment(), entry.nextOffset()), processed.future());
+            }
+            return failure -> {
+                if (failure != null) {
+                    stream.abort(failure);
+                } else if (cursor != null) {
+                    processed.complete();
+                    Promise<Void> done = Promise.promise();
+                    Contexts.run(context, () -> onConfirmed(cursor).onComplete(done));
+                    return done.future();
+                }
+                return Future.succeededFuture();
+            };
+        }
+
+        private Future<Void> onConfirmed(ReaderCursor cursor) {
+            stream.wake();
+            boolean commitsLater = options.getCommitMillis() > 0 && !stream.isStopped();
+            return commitsLater || isRetired ? Future.succeededFuture() : cursor.commit();
+        }
+
+        @Override
+        public Future<?> retire() {
+            Promise<Void> idle = Promise.promise();
+            Runnable stopCommitting =
+                    () -> {
+                        isRetired = true;
+                        eachCursor(ReaderCursor::idle).onComplete(idle);
+                    };
+            // Queued behind the confirmations that other threads have already made.
+            stream.closed().onComplete(closed -> Contexts.post(context, stopCommitting));
+            return hasCursor ? idle.future() : Future.succeededFuture();
+        }
+    }
+
     /** Reads batches and commits the cursor. Confined to the context. */
     private final class Reads implements PullStream.Source<Entry> {
 
@@ -317,6 +379,21 @@ public final class TopicReader implements ReadStream<Entry> {
 
         private int emptyPolls;
         private List<Long> timers = List.of();
+
+        /** Whether it feeds a publisher. A pipe has its own back-pressure. */
+        private boolean isLimited;
+
+        @Override
+        public long room() {
+            if (!isLimited) {
+                return Long.MAX_VALUE;
+            }
+            long room = UNCONFIRMED_MAX;
+            for (PartitionReader partition : partitions) {
+                room -= Objects.requireNonNull(partition.cursor()).unconfirmed();
+            }
+            return room;
+        }
 
         @Override
         public Future<List<Entry>> pull(long demand) {
@@ -389,6 +466,10 @@ public final class TopicReader implements ReadStream<Entry> {
             return Future.succeededFuture(List.of());
         }
 
+        private PartitionReader partitionOf(Entry entry) {
+            return partitions.get(merged == null ? 0 : entry.partition());
+        }
+
         private PartitionReader openPartition(int index, TopicReaderOptions start) {
             return open(new Partition(topic, index).name(), 0, start);
         }
@@ -428,7 +509,7 @@ public final class TopicReader implements ReadStream<Entry> {
 
         @Override
         public void onHandled(Entry entry) {
-            PartitionReader partition = partitions.get(merged == null ? 0 : entry.partition());
+            PartitionReader partition = partitionOf(entry);
             ReaderCursor cursor = partition.cursor();
             if (cursor != null) {
                 cursor.delivered(new Place(entry.segment(), entry.nextOffset()), pipedWrite);

@@ -8,6 +8,7 @@ import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Flow;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -138,6 +139,29 @@ public final class TypedTopic<K, V> {
     /** Reads a key's records from a topic offset, as {@link WalrusClient#readKey} does. */
     public Future<KeyHistory<TypedEntry<K, V>>> readKey(K key, long fromOffset) {
         return client.readKey(name, encodeKey(key), fromOffset).map(this::decodeAll);
+    }
+
+    /**
+     * Returns a publisher, as {@link WalrusClient#publisher} does. A record that cannot be decoded
+     * ends the subscription.
+     */
+    public Flow.Publisher<TypedEntry<K, V>> publisher(TopicReaderOptions options) {
+        return StreamPublisher.ofEntries(client, name, options, this::decode);
+    }
+
+    /**
+     * Returns a group's publisher, as {@link TopicGroup#publisher} does. A record that cannot be
+     * decoded fails its delivery and ends the subscription.
+     */
+    public Flow.Publisher<Delivery<TypedEntry<K, V>>> publisher(String group, TakeOptions options) {
+        return StreamPublisher.ofDeliveries(group(group).feeds(options), this::decode);
+    }
+
+    /** Returns a publisher, as {@link WalrusClient#deliveryPublisher} does. */
+    public Flow.Publisher<Delivery<TypedEntry<K, V>>> deliveryPublisher(
+            TopicReaderOptions options) {
+        return StreamPublisher.ofDeliveries(
+                StreamPublisher.readers(client, name, options), this::decode);
     }
 
     /** Returns the handle with which you create and manage a group of this topic. */

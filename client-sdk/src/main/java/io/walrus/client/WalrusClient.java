@@ -324,8 +324,8 @@ public interface WalrusClient {
     Future<EntryBatch> read(String topic, Place from, int bytesMax);
 
     /**
-     * Reads like {@link #read}, which returns only payloads, but also returns each entry's key,
-     * headers, timestamp and topic offset.
+     * Reads like {@link #read}, but one batch may span the holes that compaction and transactions
+     * leave, and may be transferred compressed.
      */
     default Future<EntryBatch> readRecords(String topic, Place from, int bytesMax) {
         return read(topic, from, bytesMax);
@@ -622,10 +622,25 @@ public interface WalrusClient {
      * Returns a Reactive Streams publisher of the topic's entries. Each subscriber gets its own
      * reader, and receives no more entries than it requests. Signals are delivered one at a time on
      * that reader's context. Cancelling the subscription stops the reader.
+     *
+     * <p>With a named cursor, a request for n more entries confirms up to n of the oldest ones.
+     * With unbounded demand, an entry is confirmed when {@code onNext} returns. Cancellation and
+     * completion confirm nothing. If the subscriber filters, reorders or queues entries without
+     * back-pressure, use {@link #deliveryPublisher}, which is always exact.
      */
     default Flow.Publisher<Entry> publisher(String topic, TopicReaderOptions options) {
-        var own = new TopicReaderOptions(options);
-        return subscriber -> ReaderSubscription.start(reader(topic, own), subscriber);
+        return StreamPublisher.ofEntries(this, topic, options, entry -> entry);
+    }
+
+    /**
+     * Like {@link #publisher}, but the named cursor passes only the entries that the subscriber has
+     * {@linkplain Delivery#confirm confirmed}. Reading pauses while the cursor is held back by
+     * 65,536 entries.
+     */
+    default Flow.Publisher<Delivery<Entry>> deliveryPublisher(
+            String topic, TopicReaderOptions options) {
+        return StreamPublisher.ofDeliveries(
+                StreamPublisher.readers(this, topic, options), entry -> entry);
     }
 
     /** Returns a blocking view of this client, for threads that are allowed to block. */
