@@ -60,8 +60,9 @@ final class TransactionRequests implements RetryPolicy.Timer {
     /** Returns the likely reason for a delay, unless the client cannot reach any node. */
     String whyDelayed(String likely) {
         Throwable last = lastFailure;
-        return last != null && WalrusClientException.isUnreachable(last)
-                ? "the client " + last.getMessage()
+        return last instanceof WalrusClientException known
+                        && WalrusClientException.isUnreachable(known)
+                ? "the client " + known.protocolMessage()
                 : likely;
     }
 

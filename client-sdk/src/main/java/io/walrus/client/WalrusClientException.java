@@ -6,7 +6,6 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -52,6 +51,9 @@ public class WalrusClientException extends RuntimeException {
     private final boolean mayRetry;
     private final boolean mayHaveHappened;
 
+    /** The verb of the caller's request, if it is known. */
+    private final @Nullable Verb asked;
+
     WalrusClientException(
             Kind kind,
             ErrorCode errorCode,
@@ -59,6 +61,17 @@ public class WalrusClientException extends RuntimeException {
             boolean mayHaveHappened,
             String message,
             @Nullable Throwable cause) {
+        this(kind, errorCode, mayRetry, mayHaveHappened, message, cause, null);
+    }
+
+    private WalrusClientException(
+            Kind kind,
+            ErrorCode errorCode,
+            boolean mayRetry,
+            boolean mayHaveHappened,
+            String message,
+            @Nullable Throwable cause,
+            @Nullable Verb asked) {
         // A failed request says where by its message; a lost connection fails thousands of them at
         // once.
         super(message, cause, false, false);
@@ -66,14 +79,16 @@ public class WalrusClientException extends RuntimeException {
         this.errorCode = errorCode;
         this.mayRetry = mayRetry;
         this.mayHaveHappened = mayHaveHappened;
+        this.asked = asked;
     }
 
     WalrusClientException(WalrusClientException original) {
-        super(original.getMessage(), original.getCause());
+        super(original.protocolMessage(), original.getCause());
         this.kind = original.kind;
         this.errorCode = original.errorCode;
         this.mayRetry = original.mayRetry;
         this.mayHaveHappened = original.mayHaveHappened;
+        this.asked = original.asked;
     }
 
     /** Returns a copy of the same type, with the stack trace of this thread. */
@@ -120,9 +135,10 @@ public class WalrusClientException extends RuntimeException {
                 true,
                 command
                         + ": timed out without a definite reply"
-                        + (last == null ? "" : " (" + last.getMessage() + ")")
+                        + (last == null ? "" : " (" + last.protocolMessage() + ")")
                         + outcome(Verb.Effect.ONCE),
-                last);
+                last,
+                command.verb());
     }
 
     /** An append that was not stored while a later one of its topic was. */
@@ -142,8 +158,10 @@ public class WalrusClientException extends RuntimeException {
                 failure.errorCode,
                 false,
                 true,
-                failure.getMessage() + "; the records for other partitions may have been stored",
-                failure);
+                failure.protocolMessage()
+                        + "; the records for other partitions may have been stored",
+                failure,
+                failure.asked);
     }
 
     /** The failure of a request, as that of a transaction that is certainly not committed. */
@@ -161,7 +179,8 @@ public class WalrusClientException extends RuntimeException {
                 known.mayRetry || known.errorCode == ErrorCode.ABORTED,
                 false,
                 withOutcome(known, "the transaction was not committed"),
-                known.getCause());
+                known.getCause(),
+                known.asked);
     }
 
     /**
@@ -181,11 +200,12 @@ public class WalrusClientException extends RuntimeException {
                 withOutcome(
                         last,
                         "the transaction may have been committed, so check before you run it again"),
-                failure);
+                failure,
+                last.asked);
     }
 
     private static String withOutcome(WalrusClientException request, String outcome) {
-        return request.getMessage().replace(outcome(Verb.Effect.REPEATABLE), "")
+        return request.protocolMessage().replace(outcome(Verb.Effect.REPEATABLE), "")
                 + " ("
                 + outcome
                 + ")";
@@ -211,10 +231,15 @@ public class WalrusClientException extends RuntimeException {
                 return new OffsetConflictException(err, append.expectedOffset(), end.getAsLong());
             }
         }
-        return refused(command.verb().effect(), err);
+        return refused(command.verb().effect(), err, command.verb());
     }
 
     static WalrusClientException refused(Verb.Effect effect, Reply.Err err) {
+        return refused(effect, err, null);
+    }
+
+    private static WalrusClientException refused(
+            Verb.Effect effect, Reply.Err err, @Nullable Verb asked) {
         boolean isOpen = err.code().mayHaveHappened();
         return new WalrusClientException(
                 Kind.REFUSED,
@@ -222,7 +247,24 @@ public class WalrusClientException extends RuntimeException {
                 err.code().mayRetry() || isOpen && effect != Verb.Effect.ONCE,
                 isOpen && effect != Verb.Effect.NONE,
                 err.code() + " " + err.message(),
-                null);
+                null,
+                asked);
+    }
+
+    /** Describes the failure in terms of the client's methods. */
+    @Override
+    public String getMessage() {
+        // Most failures are retried, and nobody reads their messages.
+        String message = protocolMessage();
+        return message == null ? null : MethodWording.of(message, asked);
+    }
+
+    /**
+     * Describes the failure in terms of the protocol's verbs. For {@link Kind#REFUSED}, this starts
+     * with the error code and the text of the refusal.
+     */
+    public String protocolMessage() {
+        return super.getMessage();
     }
 
     /** Returns the type of failure. */
@@ -248,11 +290,12 @@ public class WalrusClientException extends RuntimeException {
      * Returns the number of partitions if a node refused the plain name of a topic with several.
      */
     static OptionalInt partitionsIn(@Nullable Throwable failure) {
-        if (!hasCode(failure, ErrorCode.BAD_REQUEST)) {
+        if (!(failure instanceof WalrusClientException known)
+                || known.errorCode != ErrorCode.BAD_REQUEST) {
             return OptionalInt.empty();
         }
         // The node's text follows the code.
-        String message = String.valueOf(Objects.requireNonNull(failure).getMessage());
+        String message = known.protocolMessage();
         return Partition.countInRefusal(
                 ErrorCode.BAD_REQUEST, message.substring(message.indexOf(' ') + 1));
     }

@@ -253,7 +253,8 @@ class StoredOnceTest {
         assertThat(failure.mayHaveHappened()).isTrue();
         assertThat(failure.mayRetry()).isFalse();
         assertThat(failure)
-                .hasMessageStartingWith("PUT t (1 bytes): timed out without a definite reply");
+                .hasMessageStartingWith(
+                        "put() on topic t (1 bytes): timed out without a definite reply");
     }
 
     @Test

@@ -223,7 +223,7 @@ class TcpClientTest {
         assertThat(failure.mayHaveHappened()).isTrue();
         assertThat(failure.mayRetry()).isFalse();
         assertThat(failure)
-                .hasMessageContaining("PUT t (5 bytes)")
+                .hasMessageContaining("put() on topic t (5 bytes)")
                 .hasMessageContaining(server.address());
         await(client.put("t", Buffer.buffer("second")));
         assertThat(server.received())

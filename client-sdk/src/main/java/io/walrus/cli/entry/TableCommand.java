@@ -192,7 +192,7 @@ public final class TableCommand extends ServerCommand implements Runnable {
                 && known.kind() == WalrusClientException.Kind.INVALID) {
             return WalrusClientException.notSent(
                     known.kind(),
-                    String.valueOf(known.getMessage())
+                    known.protocolMessage()
                             .replace(
                                     "raise bytesMax, or set a key filter",
                                     "name a KEY or a partition, or allow more memory, as in JDK_JAVA_OPTIONS=-Xmx8g"),

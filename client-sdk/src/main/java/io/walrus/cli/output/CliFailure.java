@@ -26,7 +26,7 @@ public final class CliFailure extends RuntimeException {
     }
 
     public static CliFailure of(String before, WalrusClientException failure) {
-        String error = FailureWording.withoutRequest(String.valueOf(failure.getMessage()));
+        String error = FailureWording.withoutRequest(String.valueOf(failure.protocolMessage()));
         return switch (failure.kind()) {
             case REFUSED -> new CliFailure(ExitCode.REFUSED, before + "ERR " + error);
             case INVALID, MALFORMED -> new CliFailure(ExitCode.REFUSED, before + error);

@@ -330,14 +330,16 @@ final class ActionRequest {
     /** Turns a client's failure or a rejected argument into an HTTP status. */
     static Throwable explain(Throwable failure) {
         Throwable cause = Failures.causeOf(failure);
-        String message = String.valueOf(cause.getMessage());
         if (cause instanceof WalrusClientException known) {
+            String message = known.protocolMessage();
             return known.errorCode()
                     .map(code -> refusal(code, message))
                     .orElseGet(
                             () -> new RequestRefused(known.mayHaveHappened() ? 504 : 503, message));
         }
-        return cause instanceof IllegalArgumentException ? new RequestRefused(400, message) : cause;
+        return cause instanceof IllegalArgumentException
+                ? new RequestRefused(400, String.valueOf(cause.getMessage()))
+                : cause;
     }
 
     private static RequestRefused refusal(ErrorCode code, String message) {

@@ -399,7 +399,14 @@ public final class PeerLinks {
                 !(failure instanceof WalrusClientException known) || known.mayHaveHappened();
         return new Reply.Err(
                 unknown ? ErrorCode.UNKNOWN : ErrorCode.NO_LEADER,
-                "the leader did not answer: " + failure.getMessage());
+                "the leader did not answer: " + messageOf(failure));
+    }
+
+    /** Describes the failure of a request to a peer, without naming the Java client's methods. */
+    public static String messageOf(Throwable failure) {
+        return failure instanceof WalrusClientException known
+                ? known.protocolMessage()
+                : String.valueOf(failure.getMessage());
     }
 
     static ForwardedAppend ofBatch(int count, Reply reply) {

@@ -8,6 +8,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.routing.peer.PeerLinks;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -255,8 +256,7 @@ final class ReplicaLinks {
         } else {
             Throwable cause = Failures.causeOf(failure);
             outageQueue(node)
-                    .unanswered(
-                            new NoReplyException(node, cause), String.valueOf(cause.getMessage()));
+                    .unanswered(new NoReplyException(node, cause), PeerLinks.messageOf(cause));
         }
     }
 
@@ -304,7 +304,7 @@ final class ReplicaLinks {
         NoReplyException(int node, Throwable cause) {
             super(
                     Reason.PEER_UNAVAILABLE,
-                    "node %d did not answer: %s".formatted(node, cause.getMessage()));
+                    "node %d did not answer: %s".formatted(node, PeerLinks.messageOf(cause)));
         }
     }
 }
