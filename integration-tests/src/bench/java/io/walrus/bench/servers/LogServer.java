@@ -7,6 +7,8 @@ import java.io.IOException;
 interface LogServer extends Closeable {
     LogConnection connect() throws IOException;
 
+    int port();
+
     Sizes sizes();
 
     /** Ends the process, so that who waits for an answer fails; any thread. */

@@ -134,7 +134,32 @@ record ServerRow(
                         RATE,
                         false,
                         ReadRuns.SHARED,
-                        ReadRuns::groups));
+                        ReadRuns::groups),
+                ofCommands(
+                        "commands",
+                        "32 writers each append if their own key is unchanged, durable",
+                        false),
+                ofCommands(
+                        "commands-reading",
+                        "the same, and each command first reads its key",
+                        true));
+    }
+
+    private static ServerRow ofCommands(String name, String title, boolean readsFirst) {
+        return new ServerRow(
+                name,
+                title,
+                true,
+                CommandRuns.METRICS,
+                false,
+                NOTHING,
+                (server, log, span) -> CommandRuns.run(server, log, span, readsFirst),
+                2);
+    }
+
+    /** Whether it needs conditions on a key, which Redis Streams and earlier releases lack. */
+    boolean hasConditions() {
+        return metrics.equals(CommandRuns.METRICS);
     }
 
     private static ServerRow onBusyHost(int processes, double aim) {

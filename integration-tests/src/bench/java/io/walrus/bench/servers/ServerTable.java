@@ -16,6 +16,8 @@ import java.util.stream.IntStream;
 final class ServerTable {
     static final String OURS = "walrus";
 
+    private static final int CONFLICTS_PER_MILLION_MAX = 10_000;
+
     private final ServerRow row;
     private final Map<String, List<double[]>> found;
 
@@ -102,6 +104,11 @@ final class ServerTable {
 
     /** Returns true if the node reaches the row's aim, or if there is no peer. */
     boolean reachesAim() {
+        if (row.hasConditions()
+                && found.containsKey(OURS)
+                && median(OURS, 1) >= CONFLICTS_PER_MILLION_MAX) {
+            return false;
+        }
         if (!hasPeer()) {
             return true;
         }

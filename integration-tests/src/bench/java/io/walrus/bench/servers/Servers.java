@@ -48,6 +48,11 @@ final class Servers {
             }
 
             @Override
+            public int port() {
+                return node.port();
+            }
+
+            @Override
             public Sizes sizes() {
                 return sizes;
             }
@@ -176,6 +181,11 @@ final class Servers {
         @Override
         public LogConnection connect() throws IOException {
             return connect.to(port);
+        }
+
+        @Override
+        public int port() {
+            return port;
         }
 
         @Override

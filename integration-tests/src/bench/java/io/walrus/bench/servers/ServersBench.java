@@ -107,7 +107,10 @@ public final class ServersBench {
 
     private void start(ServerRow row, Map<String, LogServer> servers) throws Exception {
         for (Map.Entry<String, Kind> kind : kinds.entrySet()) {
-            if (options.takes(kind.getKey())) {
+            boolean isAble =
+                    !row.hasConditions()
+                            || List.of(ServerTable.OURS, "nats").contains(kind.getKey());
+            if (isAble && options.takes(kind.getKey())) {
                 try {
                     servers.put(
                             kind.getKey(),

@@ -18,6 +18,12 @@
  *   <li>In {@code busy-N}, it does so durably while N shell loops spin. The aims assume two cores.
  *   <li>In {@code end-to-end}, a producer sends 10,000 entries of 100 bytes per second without
  *       waiting. Each is timed from its scheduled send time until a consumer has it.
+ *   <li>In {@code commands}, 32 threads each append 100 bytes to a key of their own in one log, if
+ *       that key is unchanged, and wait for the result. Unlike the other rows, they share one Java
+ *       client with its default options. JetStream's condition is the expected last sequence of a
+ *       subject. Conflicts count from the first command, and a final stale append must be refused.
+ *   <li>In {@code commands-reading}, each command first asks for the changes of its key, with
+ *       {@code readKey} from its last offset or with a direct get of the subject's last message.
  * </ul>
  *
  * <p>Redis keeps its streams in memory, and does not rewrite its append-only file during a run. The

@@ -1,0 +1,209 @@
+package io.walrus.bench.servers;
+
+import io.vertx.core.buffer.Buffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.LongAdder;
+import java.io.IOException;
+import io.vertx.core.Vertx;
+import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientOptions;
+import io.walrus.client.OffsetConflictException;
+import io.walrus.protocol.TopicRecord;
+import io.nats.client.Connection;
+import io.nats.client.Nats;
+import io.nats.client.JetStream;
+import io.nats.client.JetStreamManagement;
+import io.nats.client.JetStreamApiException;
+import io.nats.client.PublishOptions;
+import io.nats.client.api.StreamConfiguration;
+
+/**
+ * Runs in which writers share one Java client, and each appends only if its own key is unchanged.
+ */
+final class CommandRuns {
+
+    static final List<String> METRICS = List.of("commands/s", "conflicts per million commands");
+
+    private static final int WRITERS = 32;
+    private static final long CONFLICT = -1;
+    private static final byte[] EVENT = new byte[AppendRuns.ENTRY_BYTES];
+
+    /** A client of one log, for any thread. A version is what the server's condition compares. */
+    private interface Client {
+
+        /** Returns the current version of a key, given the last known one. */
+        long read(String key, long version) throws Exception;
+
+        /** Returns the new version, or {@link #CONFLICT}. */
+        long append(String key, long version) throws Exception;
+
+        void close() throws InterruptedException;
+    }
+
+    private final Client client;
+    private final boolean readsFirst;
+    private final Span.Clock clock;
+    private final LongAdder stored = new LongAdder();
+    private final LongAdder measured = new LongAdder();
+    private final LongAdder conflicts = new LongAdder();
+
+    private CommandRuns(Client client, boolean readsFirst, Span.Clock clock) {
+        this.client = client;
+        this.readsFirst = readsFirst;
+        this.clock = clock;
+    }
+
+    /**
+     * @param readsFirst whether each command reads its key, instead of only those after a conflict
+     */
+    static double[] run(LogServer server, String log, Span span, boolean readsFirst)
+            throws Exception {
+        try (LogConnection connection = server.connect()) {
+            Client client =
+                    connection instanceof NatsConnection
+                            ? new OfNats(server.port(), log)
+                            : new OfWalrus(server.port(), log);
+            var run = new CommandRuns(client, readsFirst, span.start());
+            try {
+                run.writeAll();
+            } finally {
+                client.close();
+            }
+            AppendRuns.check(connection, log, run.stored.sum());
+            return new double[] {
+                run.measured.doubleValue() / span.seconds(),
+                1e6 * run.conflicts.doubleValue() / run.stored.doubleValue()
+            };
+        }
+    }
+
+    private void writeAll() throws IOException, InterruptedException {
+        var writers = new ArrayList<Callable<Long>>();
+        for (int i = 0; i < WRITERS; i++) {
+            String key = "account-" + i;
+            writers.add(() -> write(key));
+        }
+        ExecutorService threads = Executors.newFixedThreadPool(WRITERS);
+        try {
+            for (Future<Long> writer : threads.invokeAll(writers)) {
+                writer.get();
+            }
+        } catch (ExecutionException failed) {
+            throw new IOException(failed.getCause());
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    private long write(String key) throws Exception {
+        long version = 0;
+        while (version == 0 || System.nanoTime() - clock.endNanos() < 0) {
+            long next =
+                    client.append(
+                            key, readsFirst && version > 0 ? client.read(key, version) : version);
+            if (next == CONFLICT) {
+                conflicts.increment();
+                version = client.read(key, version);
+            } else {
+                version = next;
+                stored.increment();
+                measured.add(clock.counts(System.nanoTime()) ? 1 : 0);
+            }
+        }
+        if (client.append(key, 0) != CONFLICT) {
+            throw new IOException("the server stored a stale append to " + key);
+        }
+        return version;
+    }
+
+    private static final class OfWalrus implements Client {
+
+        private final Vertx vertx = Vertx.vertx();
+        private final WalrusClient client;
+        private final String topic;
+
+        OfWalrus(int port, String topic) {
+            this.client =
+                    WalrusClient.create(
+                            vertx, new WalrusClientOptions().setAddresses("127.0.0.1:" + port));
+            this.topic = topic;
+        }
+
+        @Override
+        public long read(String key, long version) {
+            return client.readKey(topic, Buffer.buffer(key), version).await().nextOffset();
+        }
+
+        @Override
+        public long append(String key, long version) {
+            try {
+                return client.appendIfUnchanged(
+                                topic,
+                                Buffer.buffer(key),
+                                version,
+                                List.of(TopicRecord.of(Buffer.buffer(EVENT))))
+                        .await();
+            } catch (OffsetConflictException conflict) {
+                return CONFLICT;
+            }
+        }
+
+        @Override
+        public void close() {
+            client.close().await();
+            vertx.close().await();
+        }
+    }
+
+    /** Each key is a subject of the stream. Reads use the direct API, which is the faster one. */
+    private static final class OfNats implements Client {
+
+        private static final int WRONG_LAST_SEQUENCE = 10_071;
+
+        private final Connection connection;
+        private final JetStream publisher;
+        private final JetStreamManagement streams;
+        private final String stream;
+
+        OfNats(int port, String stream) throws Exception {
+            this.connection = Nats.connect("nats://127.0.0.1:" + port);
+            this.publisher = connection.jetStream();
+            this.streams = connection.jetStreamManagement();
+            this.stream = stream;
+            streams.updateStream(
+                    StreamConfiguration.builder(streams.getStreamInfo(stream).getConfiguration())
+                            .subjects(stream + ".*")
+                            .allowDirect(true)
+                            .build());
+        }
+
+        @Override
+        public long read(String key, long version) throws Exception {
+            return streams.getLastMessage(stream, stream + "." + key).getSeq();
+        }
+
+        @Override
+        public long append(String key, long version) throws Exception {
+            var condition = PublishOptions.builder().expectedLastSubjectSequence(version).build();
+            try {
+                return publisher.publish(stream + "." + key, EVENT, condition).getSeqno();
+            } catch (JetStreamApiException refused) {
+                if (refused.getApiErrorCode() != WRONG_LAST_SEQUENCE) {
+                    throw refused;
+                }
+                return CONFLICT;
+            }
+        }
+
+        @Override
+        public void close() throws InterruptedException {
+            connection.close();
+        }
+    }
+}
