@@ -227,6 +227,10 @@ final class IdempotentAppends {
         return CommandWriter.bodyBytesMax(request) <= options.getFrameBytesMax();
     }
 
+    boolean hasPendingKeyConditions() {
+        return lanes.isAnyInUse();
+    }
+
     ClientMetrics metrics() {
         return options.getMetrics();
     }

@@ -85,7 +85,7 @@ final class KeyRead {
     private void readPage() {
         Command command = topicId == 0 ? request : new PinnedCommand(topicId, 0, request);
         RetryPolicy.REPEATABLE
-                .retry(context.owner(), client.attempts(command))
+                .retry(context.owner(), client.keyReadAttempts(command))
                 .map(this::collect)
                 .onComplete(this::continueAfter, history::fail);
     }

@@ -22,6 +22,10 @@ final class ProducerLanes {
     /** The number of appends in each lane, for the partitions that have any. */
     private final Map<String, List<Integer>> loads = new HashMap<>();
 
+    synchronized boolean isAnyInUse() {
+        return !loads.isEmpty();
+    }
+
     synchronized Lane enter(String partition) {
         List<Integer> lanes = loads.computeIfAbsent(partition, first -> new ArrayList<>());
         if (lanes.size() < LANES_MAX && !lanes.contains(0)) {

@@ -705,10 +705,23 @@ final class VerbClient implements WalrusClient {
      * wait at the node again, so its retries must not delay the client's other requests.
      */
     Supplier<Future<Reply>> attempts(Command command) {
-        var isRetry = new AtomicBoolean();
+        return attempts(command, false);
+    }
+
+    /**
+     * Like {@link #attempts}, but avoids the connection of pending conditional appends. A node
+     * never overlaps a connection's reads and appends, so writers that alternate them would share
+     * no syncs.
+     */
+    Supplier<Future<Reply>> keyReadAttempts(Command command) {
+        return attempts(command, appends != null && appends.hasPendingKeyConditions());
+    }
+
+    private Supplier<Future<Reply>> attempts(Command command, boolean startsApart) {
+        var isApart = new AtomicBoolean(startsApart);
         return () ->
                 read(
-                        isRetry.getAndSet(true)
+                        isApart.getAndSet(true)
                                 ? transport.resend(command)
                                 : transport.send(command),
                         command,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
@@ -153,6 +154,29 @@ final class ClientConditionsTest {
                                 client.appendIfUnchanged(
                                         "t", Buffer.buffer("other"), 0, List.of(RECORD)))
                 .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void readOfAKeyDoesNotQueueBehindAConditionalAppend() {
+        Promise<Integer> appendedOn = Promise.promise();
+        Promise<Integer> readOn = Promise.promise();
+        WalrusClient client =
+                clientOf(
+                        ScriptedServer.start(
+                                vertx,
+                                (conversation, request) -> {
+                                    if (request instanceof AppendIfUnchanged) {
+                                        appendedOn.tryComplete(conversation.number());
+                                    } else if (request instanceof RecordCommand.ReadKey) {
+                                        readOn.tryComplete(conversation.number());
+                                    } else {
+                                        conversation.reply(STATE);
+                                    }
+                                }));
+        appendTo(client, "key");
+        int connection = await(appendedOn.future());
+        client.readKey("t", Buffer.buffer("other"), 0);
+        assertThat(await(readOn.future())).isNotEqualTo(connection);
     }
 
     private WalrusClient clientOf(ScriptedServer server) {
