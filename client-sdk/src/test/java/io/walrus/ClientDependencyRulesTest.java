@@ -101,7 +101,7 @@ class ClientDependencyRulesTest {
     static final ArchRule onlyTheJsonCodecUsesDatabind =
             noClasses()
                     .that()
-                    .doNotHaveSimpleName("JacksonJson")
+                    .haveNameNotMatching(".*\\.Jackson(Json|Defaults)(\\$.*)?")
                     .should()
                     .dependOnClassesThat()
                     .resideInAPackage("com.fasterxml.jackson.databind..");

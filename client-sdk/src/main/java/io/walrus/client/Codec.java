@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.core.ObjectCodec;
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.vertx.core.buffer.Buffer;
 import java.lang.reflect.Type;
@@ -10,6 +11,7 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.Objects;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts the keys or values of a {@link TypedTopic} to and from bytes.
@@ -57,23 +59,42 @@ public interface Codec<T> {
     }
 
     /**
-     * Returns a codec for the JSON of a class, such as a record. It uses the Jackson mapper of
-     * Vert.x, which you can configure through {@code DatabindCodec.mapper()}.
+     * Returns a codec for the JSON of a class, such as a record. It supports {@code java.time} and
+     * {@code Optional}, and skips unknown fields. Otherwise it follows the settings of Vert.x's
+     * {@code DatabindCodec.mapper()}, without changing them.
+     *
+     * <p>The codec decodes each value that it has encoded, and throws {@link
+     * IllegalArgumentException} if the value cannot be read back as its type.
      *
      * @throws IllegalStateException if the application does not have Jackson Databind
      */
     static <T> Codec<T> json(Class<T> type) {
-        return jsonOf(type);
+        return jsonOf(type, null);
     }
 
     /** Like {@link #json(Class)}, for a generic type such as {@code List<Order>}. */
     static <T> Codec<T> json(TypeReference<T> type) {
-        return jsonOf(type.getType());
+        return jsonOf(type.getType(), null);
     }
 
-    private static <T> Codec<T> jsonOf(Type type) {
+    /**
+     * Like {@link #json(Class)}, with exactly the modules and settings of your own mapper.
+     *
+     * @param mapper an {@code ObjectMapper}. It is declared as its superclass, so that programs
+     *     without Jackson Databind can use this interface.
+     */
+    static <T> Codec<T> json(Class<T> type, ObjectCodec mapper) {
+        return jsonOf(type, Objects.requireNonNull(mapper, "mapper"));
+    }
+
+    /** Like {@link #json(Class, ObjectCodec)}, for a generic type. */
+    static <T> Codec<T> json(TypeReference<T> type, ObjectCodec mapper) {
+        return jsonOf(type.getType(), Objects.requireNonNull(mapper, "mapper"));
+    }
+
+    private static <T> Codec<T> jsonOf(Type type, @Nullable ObjectCodec mapper) {
         try {
-            return new JacksonJson<>(type);
+            return new JacksonJson<>(type, mapper);
         } catch (NoClassDefFoundError missing) {
             throw new IllegalStateException(
                     "Codec.json needs Jackson Databind, which was not found; add the dependency"

@@ -1,0 +1,227 @@
+package io.walrus.client;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.BeanProperty;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.Module;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.deser.BasicDeserializerFactory;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
+import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.BasicSerializerFactory;
+import com.fasterxml.jackson.databind.ser.ContextualSerializer;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import com.fasterxml.jackson.databind.util.LRUMap;
+import io.vertx.core.json.jackson.DatabindCodec;
+import java.io.IOException;
+import java.lang.reflect.Type;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.OffsetTime;
+import java.time.YearMonth;
+import java.time.ZonedDateTime;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Provides the mapper of a JSON codec that was given none: a copy of Vert.x's mapper, which also
+ * supports {@code java.time} and {@code Optional}, and skips unknown fields.
+ *
+ * <p>The original belongs to the application, and is never changed. Whatever it can encode must
+ * have the same bytes in the copy, because keys are compared by their bytes.
+ */
+final class JacksonDefaults {
+
+    private static final String TIME_MODULE =
+            "com.fasterxml.jackson.datatype.jsr310.JavaTimeModule";
+    private static final String OPTIONAL_MODULE = "com.fasterxml.jackson.datatype.jdk8.Jdk8Module";
+    private static final int TYPES_MAX = 1_000;
+
+    /** The module writes these as numbers by default, which loses their offsets and zones. */
+    private static final List<Class<?>> TIME_TYPES =
+            List.of(
+                    Duration.class,
+                    LocalDate.class,
+                    LocalDateTime.class,
+                    LocalTime.class,
+                    OffsetDateTime.class,
+                    OffsetTime.class,
+                    YearMonth.class,
+                    ZonedDateTime.class);
+
+    /**
+     * Each type gets a copy when it is first used. Some settings, such as mix-ins, change without a
+     * trace, and Jackson applies those only to the types that it has not used yet.
+     */
+    private static final LRUMap<Type, Copy> COPIES = new LRUMap<>(16, TYPES_MAX);
+
+    /** The settings are those parts of the original that are replaced when it is configured. */
+    private record Copy(List<Object> settings, ObjectMapper mapper) {}
+
+    private JacksonDefaults() {}
+
+    static ObjectMapper mapperFor(Type type) {
+        ObjectMapper original = DatabindCodec.mapper();
+        List<Object> settings =
+                List.of(
+                        original.getSerializationConfig(),
+                        original.getDeserializationConfig(),
+                        original.getSerializerFactory(),
+                        original.getDeserializationContext(),
+                        original.getFactory().getGeneratorFeatures(),
+                        original.getFactory().getParserFeatures());
+        Copy copy = COPIES.get(type);
+        if (copy == null || !copy.settings().equals(settings)) {
+            copy = new Copy(settings, extend(original));
+            COPIES.put(type, copy);
+        }
+        return copy.mapper();
+    }
+
+    private static ObjectMapper extend(ObjectMapper original) {
+        ObjectMapper copy =
+                original.copy().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        copy.registerModule(
+                new SimpleModule("walrus-records").setDeserializerModifier(new RecordHelpers()));
+        register(copy, OPTIONAL_MODULE);
+        if (register(copy, TIME_MODULE)) {
+            var texts = new SimpleModule("walrus-times");
+            TIME_TYPES.forEach(
+                    type ->
+                            texts.addSerializer(
+                                    type, new IsoText(type, ToStringSerializer.instance)));
+            copy.registerModule(texts)
+                    .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+        }
+        return copy.registerModule(new OriginalFirst(original));
+    }
+
+    /** Returns whether the module was added. Reflection finds it on the class or module path. */
+    private static boolean register(ObjectMapper mapper, String module) {
+        int before = mapper.getRegisteredModuleIds().size();
+        try {
+            mapper.registerModule(
+                    Class.forName(module).asSubclass(Module.class).getConstructor().newInstance());
+        } catch (ReflectiveOperationException | LinkageError unavailable) {
+            // Jackson names the missing dependency if a value needs it.
+            return false;
+        }
+        return mapper.getRegisteredModuleIds().size() > before;
+    }
+
+    /** Adds the original's serializers and deserializers again, because the last one added wins. */
+    private static final class OriginalFirst extends SimpleModule {
+
+        private static final long serialVersionUID = 1;
+
+        private final ObjectMapper original;
+
+        OriginalFirst(ObjectMapper original) {
+            this.original = original;
+        }
+
+        @Override
+        public void setupModule(SetupContext copy) {
+            if (original.getSerializerFactory() instanceof BasicSerializerFactory factory) {
+                reversed(factory.getFactoryConfig().serializers()).forEach(copy::addSerializers);
+                reversed(factory.getFactoryConfig().keySerializers())
+                        .forEach(copy::addKeySerializers);
+            }
+            if (original.getDeserializationContext().getFactory()
+                    instanceof BasicDeserializerFactory factory) {
+                reversed(factory.getFactoryConfig().deserializers())
+                        .forEach(copy::addDeserializers);
+                reversed(factory.getFactoryConfig().keyDeserializers())
+                        .forEach(copy::addKeyDeserializers);
+            }
+        }
+
+        private static <E> Iterable<E> reversed(Iterable<E> elements) {
+            var stack = new ArrayDeque<E>();
+            elements.forEach(stack::push);
+            return stack;
+        }
+    }
+
+    /**
+     * Selects the module's serializer for ISO 8601, unless the field has a format of its own. A
+     * setting on the copy would also change {@code Date}, and fields that name their serializer.
+     */
+    private static final class IsoText extends JsonSerializer<Object>
+            implements ContextualSerializer {
+
+        private static final ObjectMapper ISO = new ObjectMapper();
+
+        static {
+            register(ISO, TIME_MODULE);
+            JsonFormat.Value text =
+                    JsonFormat.Value.forShape(JsonFormat.Shape.STRING)
+                            .withFeature(JsonFormat.Feature.WRITE_DATES_WITH_ZONE_ID);
+            TIME_TYPES.forEach(type -> ISO.configOverride(type).setFormat(text));
+        }
+
+        private final Class<?> type;
+
+        /** It stays wrapped, because the copy would otherwise switch it back to numbers. */
+        private final JsonSerializer<Object> selected;
+
+        IsoText(Class<?> type, JsonSerializer<Object> selected) {
+            this.type = type;
+            this.selected = selected;
+        }
+
+        @Override
+        public JsonSerializer<?> createContextual(
+                SerializerProvider provider, @Nullable BeanProperty field)
+                throws JsonMappingException {
+            return new IsoText(
+                    type,
+                    ISO.getSerializerProviderInstance().findPrimaryPropertySerializer(type, field));
+        }
+
+        @Override
+        public void serialize(Object value, JsonGenerator out, SerializerProvider provider)
+                throws IOException {
+            selected.serialize(value, out, provider);
+        }
+
+        @Override
+        public void serializeWithType(
+                Object value,
+                JsonGenerator out,
+                SerializerProvider provider,
+                TypeSerializer typeIds)
+                throws IOException {
+            selected.serializeWithType(value, out, provider, typeIds);
+        }
+    }
+
+    /** Stops Jackson from adding elements to a collection that a record's helper method returns. */
+    private static final class RecordHelpers extends BeanDeserializerModifier {
+
+        private static final long serialVersionUID = 1;
+
+        @Override
+        public List<BeanPropertyDefinition> updateProperties(
+                DeserializationConfig config,
+                BeanDescription type,
+                List<BeanPropertyDefinition> properties) {
+            var kept = new ArrayList<>(properties);
+            kept.removeIf(one -> type.getBeanClass().isRecord() && one.getMutator() == null);
+            return kept;
+        }
+    }
+}
