@@ -3,6 +3,7 @@ package io.walrus.client;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.TopicRecord;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -97,22 +98,29 @@ public record DeadLetter(
             return Optional.of(
                     new DeadLetter(
                             head.getString("topic", ""),
-                            head.getLong("topicId", 0L),
+                            number(head, "topicId"),
                             head.getString("group", ""),
-                            head.getLong("groupId", 0L),
-                            head.getInteger("segment", 0),
-                            head.getLong("offset", 0L),
-                            head.getInteger("deliveries", 0),
+                            number(head, "groupId"),
+                            (int) number(head, "segment"),
+                            number(head, "offset"),
+                            (int) number(head, "deliveries"),
                             head.getString("why", ""),
                             line.body()));
-        } catch (ClassCastException other) {
+        } catch (ClassCastException | NumberFormatException other) {
             return Optional.empty();
         }
     }
 
+    /** Up to 0.4.0, the application's mapper could write numbers as strings. */
+    private static long number(JsonObject head, String key) {
+        return head.getValue(key) instanceof String digits
+                ? Long.parseLong(digits)
+                : Objects.requireNonNullElse(head.getLong(key), 0L);
+    }
+
     @Override
     public String toString() {
-        return "dead letter of %s, group %s, %d:%d (%d bytes)"
+        return "dead letter of %s, group %s, %s:%s (%s bytes)"
                 .formatted(topic, group, segment, offset, payload.length());
     }
 }
