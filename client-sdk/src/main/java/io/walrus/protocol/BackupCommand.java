@@ -249,7 +249,7 @@ public sealed interface BackupCommand extends Command.OfBackups {
 
         @Override
         public String toString() {
-            return "LOAD %s %d %d (%d entries)"
+            return "LOAD %s %s %s (%s entries)"
                     .formatted(partition, segment, offset, entries.size());
         }
     }

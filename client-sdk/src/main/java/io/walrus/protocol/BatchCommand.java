@@ -54,7 +54,7 @@ public sealed interface BatchCommand extends Command.OnRecords {
 
         @Override
         public String toString() {
-            return "APPENDZ %s %d %d %d (%d bytes)"
+            return "APPENDZ %s %s %s %s (%s bytes)"
                     .formatted(topic, segment, producer, sequence, batch.length());
         }
     }

@@ -359,7 +359,7 @@ public sealed interface Command extends Request {
 
         @Override
         public String toString() {
-            return "APPENDP %s %d %d %d (%d entries)"
+            return "APPENDP %s %s %s %s (%s entries)"
                     .formatted(topic, segment, producer, sequence, entries.size());
         }
     }
@@ -772,7 +772,7 @@ public sealed interface Command extends Request {
 
         @Override
         public String toString() {
-            return "STORE %s %d %d %d (%d entries)"
+            return "STORE %s %s %s %s (%s entries)"
                     .formatted(topic, segment, epoch, offset, entries.size());
         }
     }

@@ -69,7 +69,7 @@ public record Partition(String topic, int index) {
     public static Reply.Err refusal(Verb verb, String topic, int count) {
         return new Reply.Err(
                 ErrorCode.BAD_REQUEST,
-                "PARTITIONED %d: %s serves one partition, but topic %s has %d; name one of %s to %s, or use a client that supports partitions"
+                "PARTITIONED %s: %s serves one partition, but topic %s has %s; name one of %s to %s, or use a client that supports partitions"
                         .formatted(
                                 count,
                                 verb,

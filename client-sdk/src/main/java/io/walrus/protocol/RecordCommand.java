@@ -40,7 +40,7 @@ public sealed interface RecordCommand extends Command.OnRecords {
 
         @Override
         public String toString() {
-            return "APPENDR %s %d %d %d (%d records)"
+            return "APPENDR %s %s %s %s (%s records)"
                     .formatted(topic, segment, producer, sequence, entries.size());
         }
     }
@@ -101,7 +101,7 @@ public sealed interface RecordCommand extends Command.OnRecords {
 
         @Override
         public String toString() {
-            return "APPENDIF %s %d %d %d %d (%d records)"
+            return "APPENDIF %s %s %s %s %s (%s records)"
                     .formatted(topic, segment, producer, sequence, expectedOffset, entries.size());
         }
     }

@@ -69,7 +69,7 @@ public interface TransactionCommand extends Command.OfTransactions {
 
         @Override
         public String toString() {
-            return "TXAPPEND %s %s %d (%d records)"
+            return "TXAPPEND %s %s %s (%s records)"
                     .formatted(topic, producer, sequence, entries.size());
         }
     }

@@ -281,7 +281,7 @@ public final class JsonText {
         if (failure.getLocation() == null) {
             return "a value is too long or too deeply nested";
         }
-        return "line %d, column %d: %s"
+        return "line %s, column %s: %s"
                 .formatted(
                         failure.getLocation().getLineNr(),
                         failure.getLocation().getColumnNr(),

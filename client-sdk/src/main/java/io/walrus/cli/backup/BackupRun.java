@@ -246,7 +246,7 @@ final class BackupRun {
             err.printf("  ... and %,d more%n", losses.size() - WARNINGS_MAX);
         }
         err.printf(
-                "Until that snapshot is pruned, you can restore a topic with 'walrus restore %s --snapshot %d --topic NAME'.%n",
+                "Until that snapshot is pruned, you can restore a topic with 'walrus restore %s --snapshot %s --topic NAME'.%n",
                 directory, before.number());
     }
 

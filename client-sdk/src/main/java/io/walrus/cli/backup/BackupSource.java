@@ -124,7 +124,7 @@ final class BackupSource {
         if (batch.nextSegment() != segment.number() || first != offset) {
             throw new CliFailure(
                     ExitCode.REFUSED,
-                    "expected the entries of %s from %d:%d, but the node sent them from %d:%d, so no snapshot was made; run the backup with the nodes' version of walrus"
+                    "expected the entries of %s from %s:%s, but the node sent them from %s:%s, so no snapshot was made; run the backup with the nodes' version of walrus"
                             .formatted(
                                     part.name(),
                                     segment.number(),

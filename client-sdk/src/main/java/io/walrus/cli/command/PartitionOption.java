@@ -28,7 +28,7 @@ public final class PartitionOption {
         if (inName != null && !inName.equals(partition)) {
             throw new CommandLine.ParameterException(
                     command,
-                    "%s and --partition %d select different partitions; omit one of them"
+                    "%s and --partition %s select different partitions; omit one of them"
                             .formatted(name, partition));
         }
         return new Partition(Partition.of(name).topic(), partition).name();

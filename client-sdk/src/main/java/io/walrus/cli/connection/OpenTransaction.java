@@ -38,7 +38,7 @@ public record OpenTransaction(String partition, long number, long offset) {
 
     /** Explains why a command has stopped early. */
     public String note() {
-        return "this leaves out %s from offset %d, where an open transaction begins; see 'walrus transaction show %d'"
+        return "this leaves out %s from offset %s, where an open transaction begins; see 'walrus transaction show %s'"
                 .formatted(partition, offset, number);
     }
 }

@@ -60,7 +60,7 @@ final class KafkaGroupAdmin {
             long to = offsetOf(place, partition.getKey(), partition.getValue());
             offsets.add(new Offset(from.partition(), to, ""));
             moves.add(
-                    "Kafka group %s of %s from %s to offset:%d"
+                    "Kafka group %s of %s from %s to offset:%s"
                             .formatted(
                                     group,
                                     partition.getKey(),

@@ -85,7 +85,7 @@ public final class KeepOptions {
             long seconds = age.span().toSeconds();
             WalrusCommand.rootOf(spec)
                     .note(
-                            "warning: --keep-age %d has no unit and is read as seconds. Write %ds for seconds, or %dd for days."
+                            "warning: --keep-age %s has no unit and is read as seconds. Write %ss for seconds, or %sd for days."
                                     .formatted(seconds, seconds, seconds));
         }
         return isLimited() || unread || dropsUnread || everything;

@@ -30,6 +30,7 @@ final class MessageBodies {
     /** A type that is stored as text or raw bytes, under the name of its Vert.x codec. */
     private record Plain(String codec, Class<?> type, Function<Buffer, Object> reader) {}
 
+    /** A JSON body is the application's data, so its mapper decides how numbers are read. */
     private static final List<Plain> PLAIN =
             List.of(
                     new Plain(NULL, Void.class, body -> null),

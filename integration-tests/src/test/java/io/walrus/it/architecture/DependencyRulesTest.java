@@ -21,8 +21,10 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -186,6 +188,66 @@ class DependencyRulesTest {
     void codeBelowTheAdaptersUsesNoFutureOrPromise() {
         NO_VERTX_FUTURES.check(
                 CLASSES.that(resideInAnyPackage(BELOW_ADAPTERS.toArray(String[]::new))));
+    }
+
+    /** The exceptions handle the application's own values. */
+    @Test
+    void ownJsonDoesNotUseTheApplicationsMapper() {
+        assertThat(
+                        callers(
+                                "Json(Object|Array)\\.(encode|toBuffer|toString|mapTo|mapFrom).*",
+                                "Json(Object|Array)\\.<init>\\((String|Buffer)\\)",
+                                "(Json|DatabindCodec)\\..*",
+                                "Buffer\\.toJson.*"))
+                .as("classes that use Vert.x's mapper instead of JsonText")
+                .containsOnlyKeys("JsonText", "JacksonDefaults", "MessageBodies");
+    }
+
+    /** The exceptions read a time that the user has typed, or write to standard error. */
+    @Test
+    void codeDoesNotUseTheDefaultLocaleZoneCharsetOrLoader() {
+        assertThat(
+                        callers(
+                                "String\\.(toLowerCase|toUpperCase|getBytes)\\(\\)",
+                                "String\\.<init>\\(byte\\[](,int,int)?\\)",
+                                "(InputStreamReader|OutputStreamWriter|FileReader|FileWriter|PrintStream|PrintWriter|Scanner)\\.<init>\\((\\w+Stream|File|Path)(,boolean)?\\)",
+                                "ByteArrayOutputStream\\.toString\\(\\)",
+                                "Charset\\.defaultCharset.*",
+                                "(Locale|TimeZone)\\.[gs]etDefault.*",
+                                "(ZoneId|Clock)\\.systemDefault.*",
+                                "(Local|Zoned|Offset)(Date|Time)+\\.now\\(\\)",
+                                "DateTimeFormatter\\.ofPattern\\(String\\)",
+                                "(SimpleDate|Decimal|Number)Format\\..*",
+                                "ServiceLoader\\.load\\(Class\\)"))
+                .as("classes that depend on a default of the JVM")
+                .containsOnlyKeys("PlaceParser", "RecordOptions", "WalrusCommandLine");
+    }
+
+    /** Finds the calls and method references that match, in the form {@code Type.name(A,B)}. */
+    private static Map<String, Set<String>> callers(String... signatures) {
+        var wanted = Pattern.compile(String.join("|", signatures));
+        var found = new TreeMap<String, Set<String>>();
+        for (JavaClass from : CLASSES) {
+            for (var call : from.getCodeUnitAccessesFromSelf()) {
+                JavaClass owner = call.getTargetOwner();
+                if (owner.getName().startsWith("io.walrus")) {
+                    continue;
+                }
+                var signature =
+                        new StringJoiner(
+                                ",", owner.getSimpleName() + "." + call.getName() + "(", ")");
+                call.getTarget()
+                        .getRawParameterTypes()
+                        .forEach(type -> signature.add(type.getSimpleName()));
+                if (wanted.matcher(signature.toString()).matches()) {
+                    found.computeIfAbsent(
+                                    from.getName().replaceAll(".*\\.|\\$.*", ""),
+                                    name -> new TreeSet<>())
+                            .add(signature + " in line " + call.getLineNumber());
+                }
+            }
+        }
+        return found;
     }
 
     @Test

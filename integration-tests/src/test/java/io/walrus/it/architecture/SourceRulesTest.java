@@ -141,6 +141,25 @@ class SourceRulesTest {
                 .isEmpty();
     }
 
+    /** Finds numbers in file names, addresses, places, options, and after a word like END. */
+    @Test
+    void numbersThatProgramsReadDoNotDependOnTheLocale() throws IOException {
+        var localized = Pattern.compile("%0\\d+d|%(?<=[@:=/]%|[A-Z]{3} %|--[a-z-]{1,30} %)d");
+        var explicit = Pattern.compile("Locale\\.ROOT,[^;]*");
+        assertThat(
+                        violations(
+                                "production",
+                                (file, text) ->
+                                        localized.matcher(text).find()
+                                                && localized
+                                                        .matcher(
+                                                                explicit.matcher(text)
+                                                                        .replaceAll(""))
+                                                        .find()))
+                .as("files that need %%s or Locale.ROOT, because %s uses the locale's digits", "%d")
+                .isEmpty();
+    }
+
     @Test
     void librariesDoNotPrint() throws IOException {
         assertThat(

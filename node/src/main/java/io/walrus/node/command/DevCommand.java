@@ -203,8 +203,8 @@ final class DevCommand implements Callable<Integer> {
     private void greet(LocalCluster cluster, Path dir) {
         for (WalrusNode node : cluster.nodes()) {
             err.printf(
-                    "  node %d  clients 127.0.0.1:%d  raft 127.0.0.1:%d  console"
-                            + " http://127.0.0.1:%d/%n",
+                    "  node %s  clients 127.0.0.1:%s  raft 127.0.0.1:%s  console"
+                            + " http://127.0.0.1:%s/%n",
                     node.options().nodeId(), node.clientPort(), node.raftPort(), node.httpPort());
         }
         err.println(

@@ -27,7 +27,7 @@ public final class StartMessage {
                         raft.replicatedIndex().size(),
                         raft.voters().size() + raft.learners().size());
         return """
-        walrus %s: node %d is ready after %.1f s (%s)
+        walrus %s: node %s is ready after %.1f s (%s)
           clients  %s
           raft     %s  %s of %s
         %s%s\

@@ -189,7 +189,7 @@ final class DirectoryLock {
     private static Closeable lock(Disk disk, Path dir, WalOptions options) throws IOException {
         Path path = dir.resolve(LogLayout.LOCK);
         String holder =
-                "pid %d since %s"
+                "pid %s since %s"
                         .formatted(ProcessHandle.current().pid(), options.clock().instant());
         try {
             return disk.lock(path, holder);

@@ -75,7 +75,7 @@ final class KafkaAudit {
                     Errors.COORDINATOR_NOT_AVAILABLE);
 
     /** Limits the work for an id that is repeated in the event of each partition. */
-    private static final String GROUP_AND_PARTITION = "%.255s %.255s@%d";
+    private static final String GROUP_AND_PARTITION = "%.255s %.255s@%s";
 
     /** Kafka's admin client generates such an id, unless it is configured with one. */
     private static final String ADMIN_CLIENT_PREFIX = "adminclient-";
@@ -175,7 +175,7 @@ final class KafkaAudit {
             for (var one : topic.partitions()) {
                 String start = one.errorCode() == 0 ? " before " + one.lowWatermark() : "";
                 events.add(
-                        "%.255s@%d%s".formatted(topic.name(), one.partitionIndex(), start),
+                        "%.255s@%s%s".formatted(topic.name(), one.partitionIndex(), start),
                         one.errorCode());
             }
         }
@@ -202,7 +202,7 @@ final class KafkaAudit {
             for (var one : topic.partitions()) {
                 String target = targets.get(Map.entry(topic.name(), one.partitionIndex()));
                 events.add(
-                        "%.255s@%d %s".formatted(topic.name(), one.partitionIndex(), target),
+                        "%.255s@%s %s".formatted(topic.name(), one.partitionIndex(), target),
                         one.errorCode());
             }
         }

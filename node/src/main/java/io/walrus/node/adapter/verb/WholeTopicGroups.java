@@ -171,7 +171,7 @@ final class WholeTopicGroups {
         if (!exists && (set.segment() != 1 || set.offset() != 0)) {
             throw new RefusedException(
                     ErrorCode.BAD_REQUEST,
-                    "topic %s has %d partitions, so a new group of the whole topic must start at 1:0, got %d:%d; to start elsewhere, create the group in each partition, beginning with %s@0"
+                    "topic %s has %s partitions, so a new group of the whole topic must start at 1:0, got %s:%s; to start elsewhere, create the group in each partition, beginning with %s@0"
                             .formatted(
                                     set.topic(),
                                     partitions.size(),

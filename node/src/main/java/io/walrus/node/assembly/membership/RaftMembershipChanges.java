@@ -236,7 +236,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
     private Reply stillCopying(Throwable late) {
         return Reason.UNFINISHED
                 .refusal(
-                        "node %d still has to copy %d segments to others%s; it no longer leads any topics. Run 'walrus node leave' again to resume"
+                        "node %s still has to copy %s segments to others%s; it no longer leads any topics. Run 'walrus node leave' again to resume"
                                 .formatted(
                                         nodeId,
                                         plane.segmentsToCopy(),
@@ -324,7 +324,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
                                 ErrorCode.ONLY_COPY,
                                 ("node %d holds the only copy of %s, or may have acknowledged"
                                                 + " entries in them that the other nodes lack; start it to"
-                                                + " read those entries. Alternatively, REMOVE %d force gives"
+                                                + " read those entries. Alternatively, REMOVE %s force gives"
                                                 + " them up")
                                         .formatted(node, refused.found(), node));
                 default -> Reason.UNFINISHED.refusal(refused.message()).reply();

@@ -125,7 +125,7 @@ final class DemoRun implements AutoCloseable {
                                 .setRequestTimeoutMillis(ANSWER_SECONDS_MAX * 1_000));
         for (int id = 1; id <= DemoNodes.COUNT; id++) {
             progress.says(
-                    "node %d is ready (pid %d, port %d)"
+                    "node %s is ready (pid %s, port %s)"
                             .formatted(id, nodes.node(id).pid(), nodes.node(id).clientPort()));
         }
         progress.says("all requests go to node 1, which forwards them to the leader");

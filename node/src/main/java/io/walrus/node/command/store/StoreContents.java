@@ -128,7 +128,7 @@ public record StoreContents(String location, List<Cluster> clusters) {
                 for (PartitionCatalog.Row row : catalog.rows()) {
                     if (row.isGap()) {
                         gaps.add(
-                                "the offsets %d to %d of %s@%d"
+                                "the offsets %s to %s of %s@%s"
                                         .formatted(
                                                 row.baseOffset(),
                                                 row.endOffset() - 1,

@@ -189,7 +189,7 @@ public final class LocalFaults {
         }
         return blocks == null || blocks.damagedEnd() == 0
                 ? ""
-                : "; a trim to offset:%d removes the known damage"
+                : "; a trim to offset:%s removes the known damage"
                         .formatted(known.baseOffset().orElseThrow() + blocks.damagedEnd());
     }
 

@@ -98,7 +98,7 @@ public final class CursorBounds {
                 : Optional.of(
                         new Reply.Err(
                                 ErrorCode.BAD_REQUEST,
-                                "segment %d of %s ends at %d:%d, so a cursor cannot be placed at %s"
+                                "segment %s of %s ends at %s:%s, so a cursor cannot be placed at %s"
                                         .formatted(
                                                 place.segment(),
                                                 topic.name(),

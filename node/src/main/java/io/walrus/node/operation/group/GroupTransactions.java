@@ -102,7 +102,7 @@ final class GroupTransactions {
         }
         throw new RefusedException(
                 ErrorCode.NOT_HELD,
-                "the worker no longer has entry %d:%d of %s: %s; abort the transaction"
+                "the worker no longer has entry %s:%s of %s: %s; abort the transaction"
                         .formatted(receipt.segment(), receipt.offset(), group, problem));
     }
 

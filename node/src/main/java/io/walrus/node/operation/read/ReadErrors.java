@@ -94,7 +94,7 @@ public final class ReadErrors {
                             ? "give that part up with " + acceptLoss(segment.topic()) + ", "
                             : "";
             String message =
-                    "segment %d of %s is kept only in the object store, where a part of %s is damaged. Bring that object back, %sor use 'walrus topic trim': a trim to offset:%d removes this damage and keeps the later entries"
+                    "segment %s of %s is kept only in the object store, where a part of %s is damaged. Bring that object back, %sor use 'walrus topic trim': a trim to offset:%s removes this damage and keeps the later entries"
                             .formatted(
                                     segment.number(),
                                     segment.topic(),

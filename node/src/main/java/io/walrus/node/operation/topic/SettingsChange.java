@@ -182,7 +182,7 @@ public final class SettingsChange {
                         .anyMatch(name -> !Objects.equals(current.get(name), wanted.get(name)));
         if (isChanged && min > max) {
             throw new IllegalArgumentException(
-                    "the minimum compaction lag must not exceed the maximum, got %s=%d and %s=%d"
+                    "the minimum compaction lag must not exceed the maximum, got %s=%s and %s=%s"
                             .formatted(
                                     COMPACTION_LAG_MILLIS_MIN,
                                     min,

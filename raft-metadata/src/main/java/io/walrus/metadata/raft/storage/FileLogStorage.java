@@ -11,6 +11,7 @@ import com.alipay.sofa.jraft.option.LogStorageOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import io.walrus.metadata.raft.MetadataStartException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -397,18 +398,49 @@ public final class FileLogStorage implements LogStorage {
         files.clear();
         places.clear();
         firstIndex = 1;
-        List<Path> found = new ArrayList<>();
-        try (Stream<Path> listed = Files.list(directory)) {
-            listed.filter(path -> path.getFileName().toString().matches("\\d{12}\\.log"))
-                    .sorted()
-                    .forEach(found::add);
-        }
+        List<Path> found = filesNamed("\\d{12}\\.log");
         for (Path path : found) {
             openFile(path, path.equals(found.get(found.size() - 1)));
         }
+        adoptLocalizedFiles();
         if (files.isEmpty() && !isReadOnly) {
             long number = found.isEmpty() ? 1 : numberOf(found.get(found.size() - 1));
             files.addLast(LogFile.create(directory, number, nextIndex()));
+        }
+    }
+
+    private List<Path> filesNamed(String pattern) throws IOException {
+        try (Stream<Path> listed = Files.list(directory)) {
+            return listed.filter(path -> path.getFileName().toString().matches(pattern))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    /**
+     * Up to 0.4.0, a file's name had the digits of the default locale, and a restart overlooked any
+     * but ASCII digits. A file that does not continue the log was abandoned by such a restart.
+     */
+    private void adoptLocalizedFiles() throws IOException {
+        for (Path path : filesNamed("[\\p{Nd}&&\\D]{12}\\.log")) {
+            if (!files.isEmpty() && !continuesLog(path)) {
+                continue;
+            }
+            Path adopted = path;
+            if (!isReadOnly) {
+                adopted = Files.move(path, LogFile.pathOf(directory, numberOf(path)));
+                DurableFile.forceDirectory(directory);
+            }
+            openFile(adopted, true);
+        }
+    }
+
+    private boolean continuesLog(Path path) throws IOException {
+        long number = numberOf(path);
+        try (InputStream file = Files.newInputStream(path)) {
+            ByteBuffer header = ByteBuffer.wrap(file.readNBytes(LogFormat.HEADER_BYTES));
+            return number == files.getLast().number + 1
+                    && LogFormat.nextIndexOf(header, number) == nextIndex();
         }
     }
 

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * One file of the replicated log: frames one behind the other.
@@ -40,7 +41,7 @@ public final class LogFile {
     }
 
     public static Path pathOf(Path directory, long number) {
-        return directory.resolve(String.format("%012d.log", number));
+        return directory.resolve(String.format(Locale.ROOT, "%012d.log", number));
     }
 
     /** A new file whose header and name are durable. */

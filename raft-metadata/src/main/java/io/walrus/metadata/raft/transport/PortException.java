@@ -56,7 +56,7 @@ public final class PortException extends Exception {
 
     /** The answer of a node that belongs to no cluster. */
     static String noCluster(int featureLevel) {
-        return "at feature level %d, %s".formatted(featureLevel, NO_CLUSTER);
+        return "at feature level %s, %s".formatted(featureLevel, NO_CLUSTER);
     }
 
     /** Returns the feature level that such a node supports. Version 0.2.0 does not state it. */

@@ -2,6 +2,7 @@ package io.walrus.metadata.raft.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.alipay.sofa.jraft.conf.ConfigurationManager;
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -32,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class FileLogStorageTest {
     private static final Duration WAIT = Duration.ofSeconds(30);
+    private static final Locale ARABIC_DIGITS = Locale.forLanguageTag("en-u-nu-arab");
 
     /** The common pool may have one thread only. */
     private static final Executor OWN_THREAD = task -> new Thread(task).start();
@@ -72,6 +75,52 @@ final class FileLogStorageTest {
         reopen();
         assertHas(1, 5);
         assertThat(log.getEntry(3).getId().getTerm()).isEqualTo(7);
+    }
+
+    @Test
+    void logSurvivesARestartInALocaleWithOtherDigits() {
+        Locale before = Locale.getDefault(Locale.Category.FORMAT);
+        Locale.setDefault(Locale.Category.FORMAT, ARABIC_DIGITS);
+        try {
+            open();
+            append(1, 3);
+            assertThat(directory.resolve("000000000001.log")).exists();
+            reopen();
+            assertHas(1, 3);
+        } finally {
+            Locale.setDefault(Locale.Category.FORMAT, before);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void filesWithLocalizedNamesAreAdoptedIfTheyContinueTheLog(int first) throws IOException {
+        assumeTrue(
+                "UTF-8".equals(System.getProperty("sun.jnu.encoding")),
+                "file names must be in UTF-8");
+        fileBytesMax = 100;
+        open();
+        for (int index = 1; index <= 8; index++) {
+            append(index, index);
+        }
+        log.shutdown();
+        int abandoned = 1;
+        while (Files.exists(LogFile.pathOf(directory, abandoned))) {
+            abandoned++;
+        }
+        assertThat(abandoned).isGreaterThan(2);
+        LogFile.create(directory, abandoned, 3).close();
+        for (int number = first; number <= abandoned; number++) {
+            Files.move(
+                    LogFile.pathOf(directory, number),
+                    directory.resolve(String.format(ARABIC_DIGITS, "%012d.log", number)));
+        }
+
+        open();
+        assertHas(1, 8);
+        append(9, 12);
+        reopen();
+        assertHas(1, 12);
     }
 
     /** Heartbeats and leases need the last entry's term, and must not wait for the disk. */

@@ -347,7 +347,7 @@ final class TopicConfigs {
         long inSync = TopicSettings.number(set, TopicSettings.IN_SYNC_REPLICAS_MIN, 1);
         if (Math.min(inSync, replicas) > replicas / 2 + 1) {
             found.add(
-                    "%s=%d (that many replicas must be live, but a batch is acknowledged once a majority has it)"
+                    "%s=%s (that many replicas must be live, but a batch is acknowledged once a majority has it)"
                             .formatted(TopicSettings.IN_SYNC_REPLICAS_MIN, inSync));
         }
         whyNotTiered(view, topic, set)
