@@ -29,6 +29,7 @@ final class ShopVerticle extends VerticleBase {
     private final WalrusClient client;
     private final int port;
     private final TypedTopic<String, OrderEvent> events;
+    private final TypedTopic<String, OrderEvent> shipments;
     private final TypedTopic<String, Long> totals;
     private final Orders orders;
     private @Nullable Sales sales;
@@ -37,6 +38,7 @@ final class ShopVerticle extends VerticleBase {
         this.client = client;
         this.port = port;
         this.events = client.topic("order-events", Codec.string(), Codec.json(OrderEvent.class));
+        this.shipments = client.topic("shipments", Codec.string(), Codec.json(OrderEvent.class));
         this.totals = client.topic("sales", Codec.string(), Codec.json(Long.class));
         this.orders = new Orders(events);
     }
@@ -44,8 +46,11 @@ final class ShopVerticle extends VerticleBase {
     @Override
     public Future<?> start() {
         var compacted = new TopicOptions().setCompacted(true);
-        return Future.all(client.register(events.name()), client.register(totals.name(), compacted))
-                .compose(ok -> Sales.start(events, totals))
+        return Future.all(
+                        client.register(events.name()),
+                        client.register(shipments.name()),
+                        client.register(totals.name(), compacted))
+                .compose(ok -> Sales.start(events, shipments, totals))
                 .onSuccess(started -> sales = started)
                 .map(started -> vertx.createHttpServer().requestHandler(routes(started)))
                 .compose(server -> server.listen(port, HOST))

@@ -9,6 +9,7 @@ import io.walrus.client.TypedTopic;
 import io.walrus.client.WalrusClient;
 import io.walrus.node.junit.WalrusExtension;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -39,6 +40,22 @@ class OrdersTest {
                     Stream.of(shipped.await(), cancelled.await()).sorted().toList());
         }
         assertEquals(2 * ORDERS, client.offsets(events.name()).await().end());
+    }
+
+    @Test
+    void concurrentOrdersKeepTheirOwnHistories(WalrusClient client) {
+        TypedTopic<String, OrderEvent> events =
+                client.topic("partitioned", Codec.string(), Codec.json(OrderEvent.class));
+        client.setPartitions(events.name(), 3).await();
+        var orders = new Orders(events);
+        List<String> ids = IntStream.range(0, ORDERS).mapToObj(i -> "order-" + i).toList();
+
+        Future.all(ids.stream().map(id -> orders.place(id, "tea", 1)).toList()).await();
+        Future.all(ids.stream().map(orders::ship).toList()).await();
+
+        for (String id : ids) {
+            assertEquals(2, events.readKey(id).await().entries().size());
+        }
     }
 
     private static Future<Integer> statusOf(Future<OrderEvent> command) {
