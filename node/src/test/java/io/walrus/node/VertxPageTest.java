@@ -40,7 +40,13 @@ class VertxPageTest {
 
     private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));
     private static final List<String> PAGES =
-            List.of("vertx.md", "java-client.md", "workers.md", "event-bus.md", "tracing.md");
+            List.of(
+                    "vertx.md",
+                    "java-client.md",
+                    "workers.md",
+                    "event-bus.md",
+                    "tracing.md",
+                    "event-sourcing.md");
     private static final Pattern JAVA_BLOCK = Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL);
     private static final Pattern CLASS = Pattern.compile("(?m)^(?:public final )?class (\\w+)");
     private static final Pattern PRINTS = Pattern.compile("// prints (.*)");
