@@ -67,7 +67,7 @@ final class ModuleMap {
             cli.retention           : cli cli.command cli.connection cli.input cli.output client protocol report
             cli.bench               : cli cli.command cli.connection cli.input cli.load cli.output client internal protocol report
             cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report
-            cli.entry               : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report
+            cli.entry               : cli cli.command cli.connection cli.input cli.output cli.retention client internal protocol report
             cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client internal.store protocol report
             cli.fastpath            : cli.connection cli.entry cli.output cli.retention client protocol report
             cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol report
