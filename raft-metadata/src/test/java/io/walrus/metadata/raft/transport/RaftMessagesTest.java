@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.alipay.sofa.jraft.rpc.RpcRequests;
+import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.UnknownFieldSet;
@@ -36,7 +37,7 @@ class RaftMessagesTest {
 
     @Test
     void warningsAboutTheApplicationsOwnTypesAreKept() {
-        RaftMessages.filterWarning();
+        assertThat(RpcFactoryHelper.rpcFactory()).isNotNull();
         Filter filter = Logger.getLogger("com.google.protobuf.GeneratedMessage").getFilter();
 
         assertThat(filter.isLoggable(warning("com.example.Order"))).isTrue();
