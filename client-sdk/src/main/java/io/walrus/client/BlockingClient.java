@@ -92,6 +92,20 @@ public final class BlockingClient {
     }
 
     /**
+     * Appends records if a key is unchanged, and returns the offset after them. See {@link
+     * WalrusClient#appendIfUnchanged}.
+     */
+    public long appendIfUnchanged(
+            String topic, Buffer key, long sinceOffset, List<TopicRecord> records) {
+        return await(() -> client.appendIfUnchanged(topic, key, sinceOffset, records));
+    }
+
+    /** Reads a key's records from a topic offset. See {@link WalrusClient#readKey}. */
+    public KeyHistory<Entry> readKey(String topic, Buffer key, long fromOffset) {
+        return await(() -> client.readKey(topic, key, fromOffset));
+    }
+
+    /**
      * Runs a {@linkplain #transaction(TransactionOptions, Consumer) transaction} with the default
      * options.
      */

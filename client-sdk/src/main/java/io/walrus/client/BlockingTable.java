@@ -2,7 +2,14 @@ package io.walrus.client;
 
 import static io.walrus.client.BlockingClient.await;
 
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.walrus.protocol.TopicRecord;
 import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +46,22 @@ public final class BlockingTable<K, V> implements AutoCloseable {
         return table.asMap();
     }
 
+    /**
+     * Replaces the value of a key atomically, and returns the new value. See {@link
+     * TypedTable#update(Object, UnaryOperator)}.
+     *
+     * @param function runs on the calling thread, and again after each conflict. It may block, but
+     *     must not update this table, because later updates of its key wait for it.
+     */
+    public @Nullable V update(K key, UnaryOperator<@Nullable V> function) {
+        BlockingClient.requireMayWait();
+        var attempts = new Attempts();
+        Future<@Nullable V> updated =
+                BlockingClient.callFromEventLoop(() -> table.update(key, function, attempts::add));
+        attempts.runUntil(updated);
+        return await(() -> updated);
+    }
+
     /** Waits for all earlier appends and transactions. See {@link TypedTable#catchUp}. */
     public void catchUp() {
         await(table::catchUp);
@@ -48,5 +71,35 @@ public final class BlockingTable<K, V> implements AutoCloseable {
     @Override
     public void close() {
         await(table::close);
+    }
+
+    /** Brings the attempts of one update to the thread that waits for it. */
+    private static final class Attempts {
+
+        /** Holds at most one attempt, and the signal that the update has ended. */
+        private final BlockingQueue<Runnable> queue = new ArrayBlockingQueue<>(2);
+
+        private final Promise<Void> callerLeft = Promise.promise();
+
+        Future<TopicRecord> add(Supplier<TopicRecord> attempt) {
+            Promise<TopicRecord> computed = Promise.promise();
+            queue.add(() -> computed.complete(attempt.get()));
+            // Otherwise, the key's later updates would wait for this one forever.
+            callerLeft.future().onSuccess(left -> computed.tryFail("the caller stopped waiting"));
+            return computed.future();
+        }
+
+        void runUntil(Future<?> end) {
+            end.onComplete(result -> queue.add(() -> {}));
+            try {
+                while (!end.isComplete()) {
+                    queue.take().run();
+                }
+            } catch (InterruptedException interrupted) {
+                throw BlockingClient.interruption(interrupted);
+            } finally {
+                callerLeft.complete();
+            }
+        }
     }
 }

@@ -75,6 +75,26 @@ public final class BlockingTopic<K, V> {
         await(() -> topic.commitCursor(transaction, cursor, last));
     }
 
+    /** Appends a record if its key is unchanged. See {@link TypedTopic#appendIfUnchanged}. */
+    public long appendIfUnchanged(K key, long sinceOffset, @Nullable V value) {
+        return await(() -> topic.appendIfUnchanged(key, sinceOffset, value));
+    }
+
+    /** Appends records if a key is unchanged. See {@link TypedTopic#appendAllIfUnchanged}. */
+    public long appendAllIfUnchanged(K key, long sinceOffset, List<TopicRecord> records) {
+        return await(() -> topic.appendAllIfUnchanged(key, sinceOffset, records));
+    }
+
+    /** Reads all records of a key. See {@link TypedTopic#readKey(Object)}. */
+    public KeyHistory<TypedEntry<K, V>> readKey(K key) {
+        return await(() -> topic.readKey(key));
+    }
+
+    /** Reads a key's records from a topic offset. See {@link TypedTopic#readKey(Object, long)}. */
+    public KeyHistory<TypedEntry<K, V>> readKey(K key, long fromOffset) {
+        return await(() -> topic.readKey(key, fromOffset));
+    }
+
     /** Returns a group of this topic, without sending a request. */
     public BlockingGroup group(String group) {
         return new BlockingGroup(topic.group(group));

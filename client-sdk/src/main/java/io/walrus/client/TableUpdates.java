@@ -51,7 +51,7 @@ final class TableUpdates {
      *
      * @param function maps the key's latest record, if it has a value, to its next one
      */
-    Future<Void> run(Buffer key, Function<@Nullable Entry, TopicRecord> function) {
+    Future<Void> run(Buffer key, Function<@Nullable Entry, Future<TopicRecord>> function) {
         var update = new Update(key, function);
         Contexts.run(context, () -> enqueue(update));
         return Contexts.onCaller(update.done.future());
@@ -85,12 +85,12 @@ final class TableUpdates {
     private final class Update {
 
         private final Buffer key;
-        private final Function<@Nullable Entry, TopicRecord> function;
+        private final Function<@Nullable Entry, Future<TopicRecord>> function;
         private final Promise<Void> done = Promise.promise();
         private final long calledNanos = System.nanoTime();
         private int conflicts;
 
-        Update(Buffer key, Function<@Nullable Entry, TopicRecord> function) {
+        Update(Buffer key, Function<@Nullable Entry, Future<TopicRecord>> function) {
             this.key = key;
             this.function = function;
         }
@@ -102,7 +102,11 @@ final class TableUpdates {
         private Future<Void> append() {
             Entry latest = view.entry(key);
             Basis basis = loader.basisOf(key);
-            TopicRecord record = function.apply(latest);
+            return Contexts.on(context, function.apply(latest))
+                    .compose(record -> append(latest, basis, record));
+        }
+
+        private Future<Void> append(@Nullable Entry latest, Basis basis, TopicRecord record) {
             if (latest == null && record.value() == null) {
                 return Future.succeededFuture();
             }

@@ -227,7 +227,7 @@ public final class TableView {
     }
 
     /** See {@link TypedTable#update}. */
-    Future<Void> update(Buffer key, Function<@Nullable Entry, TopicRecord> function) {
+    Future<Void> update(Buffer key, Function<@Nullable Entry, Future<TopicRecord>> function) {
         if (!rows.covers(key)) {
             throw new IllegalArgumentException(
                     "the table of %s cannot update a key that its key filter excludes"

@@ -2,10 +2,13 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
+import io.walrus.protocol.TopicRecord;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -64,15 +67,24 @@ public final class TypedTable<K, V> {
      * @throws IllegalArgumentException if the table's key filter excludes the key
      */
     public Future<@Nullable V> update(K key, UnaryOperator<@Nullable V> function) {
+        return update(key, function, attempt -> Future.succeededFuture(attempt.get()));
+    }
+
+    /**
+     * Like {@link #update(Object, UnaryOperator)}, but the runner chooses the function's thread.
+     */
+    Future<@Nullable V> update(
+            K key,
+            UnaryOperator<@Nullable V> function,
+            Function<Supplier<TopicRecord>, Future<TopicRecord>> runner) {
         Objects.requireNonNull(function, "function");
         var result = new AtomicReference<@Nullable V>();
-        return view.update(
-                        topic.encodeKey(key),
-                        latest -> {
-                            result.set(
-                                    function.apply(latest == null ? null : topic.valueOf(latest)));
-                            return topic.record(key, result.get());
-                        })
+        Function<@Nullable Entry, TopicRecord> next =
+                latest -> {
+                    result.set(function.apply(latest == null ? null : topic.valueOf(latest)));
+                    return topic.record(key, result.get());
+                };
+        return view.update(topic.encodeKey(key), latest -> runner.apply(() -> next.apply(latest)))
                 .map(stored -> result.get());
     }
 

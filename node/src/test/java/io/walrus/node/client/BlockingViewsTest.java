@@ -18,6 +18,7 @@ import io.walrus.client.Codec;
 import io.walrus.client.CommandTransport;
 import io.walrus.client.GroupWorkerOptions;
 import io.walrus.client.OffsetConflictException;
+import io.walrus.client.RecordDecodeException;
 import io.walrus.client.TakeOptions;
 import io.walrus.client.TakenEntry;
 import io.walrus.client.TopicGroupOptions;
@@ -128,6 +129,65 @@ class BlockingViewsTest {
         assertThat(conflict.actualOffset()).isEqualTo(1);
         assertThat(conflict.errorCode()).isPresent();
         assertThat(conflict).hasStackTraceContaining("conflictKeepsItsType");
+    }
+
+    @Test
+    void keyIsReadAndAppendedToIfItIsUnchanged() {
+        long since = orders.readKey("ada").nextOffset();
+        orders.appendIfUnchanged("ada", since, "milk");
+
+        assertThatThrownBy(() -> orders.appendIfUnchanged("ada", since, "eggs"))
+                .isInstanceOf(OffsetConflictException.class);
+        assertThat(orders.readKey("ada", since).entries()).hasSize(1);
+        var numbers = client.topic(app.topic, Codec.string(), Codec.json(Long.class));
+        var undecodable =
+                catchThrowableOfType(
+                        RecordDecodeException.class, () -> numbers.readKey("ada", since));
+        assertThat(undecodable.topicOffset()).isEqualTo(1);
+        assertThat(undecodable).hasStackTraceContaining("keyIsRead");
+    }
+
+    @Test
+    void updateRunsItsFunctionOnTheCallerAndAgainAfterAConflict() {
+        try (BlockingTable<String, String> table = orders.table()) {
+            String updated =
+                    table.update(
+                            "ada",
+                            order -> {
+                                threads.add(Thread.currentThread());
+                                if (threads.size() == 1) {
+                                    orders.append("ada", "milk");
+                                }
+                                return "hot " + order;
+                            });
+
+            assertThat(updated).isEqualTo("hot milk");
+            assertThat(threads).containsOnly(Thread.currentThread());
+        }
+    }
+
+    @Test
+    void abandonedUpdateDoesNotBlockItsKey() {
+        try (BlockingTable<String, String> table = orders.table()) {
+            var refusal = new IllegalStateException("sold out");
+            assertThatThrownBy(
+                            () ->
+                                    table.update(
+                                            "ada",
+                                            order -> {
+                                                throw refusal;
+                                            }))
+                    .isSameAs(refusal);
+            Thread.currentThread().interrupt();
+            Throwable failure =
+                    catchThrowableOfType(
+                            WalrusClientException.class,
+                            () -> table.update("ada", order -> "lost"));
+            assertThat(Thread.interrupted()).isTrue();
+            assertThat(failure).hasCauseInstanceOf(InterruptedException.class);
+
+            assertThat(table.update("ada", order -> "hot " + order)).isEqualTo("hot tea");
+        }
     }
 
     @Test
