@@ -96,6 +96,12 @@
     <maven-compiler.version>3.14.0</maven-compiler.version>
     <maven-surefire.version>3.5.4</maven-surefire.version>
 
+    <!-- The frameworks on which the step "spring" of .ci/deep runs the manual's programs. -->
+    <spring-boot-3.version>3.5.16</spring-boot-3.version>
+    <spring-boot-4.version>4.2.0</spring-boot-4.version>
+    <quarkus.version>3.33.2</quarkus.version>
+    <vertx-4.version>4.5.27</vertx-4.version>
+
     <!-- The last Error Prone that runs on Java 17. It also runs on 25. -->
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
