@@ -192,7 +192,7 @@ final class BatchSource {
     }
 
     private Future<FoundEntries> fetchFrom(Place place) {
-        return client.fetch(topic, place.segment(), place.offset())
+        return client.fetchPayload(topic, place.segment(), place.offset())
                 .compose(
                         found -> {
                             if (found.isEmpty()) {

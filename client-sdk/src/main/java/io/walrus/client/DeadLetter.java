@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
+import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import java.util.Objects;
 import java.util.Optional;
@@ -48,7 +49,17 @@ public record DeadLetter(
      * notes whether the original's value was null.
      */
     public TopicRecord write(TopicRecord original) {
+        return write(original, StoredRecord.NO_OFFSET);
+    }
+
+    /**
+     * Like {@link #write(TopicRecord)}, but also notes the original's topic offset if it has one.
+     */
+    public TopicRecord write(TopicRecord original, long topicOffset) {
         JsonObject head = head();
+        if (topicOffset != StoredRecord.NO_OFFSET) {
+            head.put("topicOffset", topicOffset);
+        }
         if (original.value() == null) {
             head.put("nullValue", true);
         }
@@ -73,6 +84,20 @@ public record DeadLetter(
                                         Boolean.TRUE.equals(line.head().getValue("nullValue"))
                                                 ? null
                                                 : line.body()));
+    }
+
+    /**
+     * Returns the topic offset of the record that a dead letter preserves, or {@link
+     * StoredRecord#NO_OFFSET} if the letter does not record it.
+     */
+    public static long topicOffsetOf(TopicRecord letter) {
+        Object noted =
+                HeadLine.of(letter.payload())
+                        .map(line -> line.head().getValue("topicOffset"))
+                        .orElse(null);
+        return noted instanceof Number offset && offset.longValue() >= 0
+                ? offset.longValue()
+                : StoredRecord.NO_OFFSET;
     }
 
     private JsonObject head() {

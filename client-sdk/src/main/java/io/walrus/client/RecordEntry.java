@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The record in an entry that was read or taken. An entry that was appended as a plain payload is a
- * record with only a value. So is every entry from a request or a node that returns only payloads,
- * and its topic offset and time are then -1.
+ * record with only a value. So is every entry from a node that is too old to return records, and
+ * its topic offset and time are then -1.
  */
 @SuppressWarnings("exports")
 public sealed interface RecordEntry permits Entry, TakenEntry {
@@ -52,9 +52,9 @@ public sealed interface RecordEntry permits Entry, TakenEntry {
     }
 
     /**
-     * Returns the entry's offset in its partition. It is {@link StoredRecord#NO_OFFSET} while an
-     * earlier segment is still being sealed; {@link WalrusClient#topicOffset(String, Place)} finds
-     * it later.
+     * Returns the entry's offset in its partition. It is {@link StoredRecord#NO_OFFSET} only if the
+     * entry has no offset yet, because the read has skipped an earlier segment that is still being
+     * sealed; {@link WalrusClient#topicOffset(String, Place)} finds it later.
      */
     default long topicOffset() {
         return stored().topicOffset();

@@ -47,7 +47,11 @@ final class TableRows {
         }
 
         Entry entry() {
-            StoredRecord record = StoredRecord.decode(Buffer.buffer(stored));
+            var record =
+                    new StoredRecord(
+                            appendedMillis,
+                            topicOffset,
+                            StoredRecord.decode(Buffer.buffer(stored)).record());
             return new Entry(
                     segment, offset, offset + 1, record.record().payload(), partition, record);
         }

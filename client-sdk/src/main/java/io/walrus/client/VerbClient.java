@@ -237,6 +237,10 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Optional<Entry>> fetch(String topic, int segment, long offset) {
+        return new RecordFetch(this, topic).at(new Place(segment, offset));
+    }
+
+    Future<Optional<Entry>> fetchPayload(String topic, int segment, long offset) {
         return call(
                 new Command.Fetch(topic, segment, offset),
                 reply -> {
@@ -423,7 +427,14 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<EntryBatch> read(String topic, Place from, int bytesMax) {
-        var read = new Command.Read(topic, from.segment(), from.offset(), bytesMax);
+        var payloads = new Command.Read(topic, from.segment(), from.offset(), bytesMax);
+        return toPayloads.send(
+                () -> readConsecutive(topic, from, bytesMax),
+                () -> call(payloads, reply -> found(payloads, from, reply).batch()));
+    }
+
+    Future<EntryBatch> readConsecutive(String topic, Place from, int bytesMax) {
+        var read = new RecordCommand.Read(topic, from.segment(), from.offset(), bytesMax);
         return call(read, reply -> found(read, from, reply).batch());
     }
 

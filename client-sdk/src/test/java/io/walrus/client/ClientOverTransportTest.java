@@ -106,7 +106,7 @@ class ClientOverTransportTest {
 
     @Test
     void batchThatBeginsInTheNextSegmentSaysSo() {
-        Reply reply = new Reply.Batch(2, 1, List.of(Buffer.buffer("milk")));
+        Reply reply = new Reply.Batch(2, 1, List.of(stored("milk")));
 
         assertThat(await(over(reply).read("t", new Place(1, 2), 1_000)))
                 .isEqualTo(
@@ -117,7 +117,7 @@ class ClientOverTransportTest {
 
     @Test
     void batchWithMoreEntriesThanItsPlaceAllowsIsMalformed() {
-        Reply reply = new Reply.Batch(2, 0, List.of(Buffer.buffer("milk")));
+        Reply reply = new Reply.Batch(2, 0, List.of(stored("milk")));
 
         assertThat(
                         catchThrowableOfType(
@@ -129,7 +129,7 @@ class ClientOverTransportTest {
 
     @Test
     void batchOfAReadKnowsTheOffsetsOfItsEntries() {
-        Reply reply = new Reply.Batch(3, 9, List.of(Buffer.buffer("a"), Buffer.buffer("b")));
+        Reply reply = new Reply.Batch(3, 9, List.of(stored("a"), stored("b")));
 
         assertThat(await(over(reply).read("t", new Place(3, 7), 100)))
                 .isEqualTo(
@@ -171,6 +171,10 @@ class ClientOverTransportTest {
         await(vertx.undeploy(id));
 
         assertThat(closed.future().isComplete()).isTrue();
+    }
+
+    private static Buffer stored(String payload) {
+        return Entry.plain(Buffer.buffer(payload)).encode();
     }
 
     private WalrusClient over(Reply reply) {

@@ -12,6 +12,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.scripted.ClosedPort;
@@ -51,6 +52,8 @@ class TcpClientTest {
                                 request -> {
                                     if (request instanceof Command.Get) {
                                         return new Reply.OkPayload(Buffer.buffer("entry"));
+                                    } else if (request instanceof RecordCommand.Read) {
+                                        return new Reply.Err(ErrorCode.NO_COMMAND, "no records");
                                     } else if (request instanceof Command.Fetch fetch) {
                                         return new Reply.Fetched(
                                                 fetch.offset() + 1, Buffer.buffer("placed"));
@@ -133,7 +136,8 @@ class TcpClientTest {
         List<Future<String>> futures = new ArrayList<>();
         for (int i = 0; i < 5_000; i++) {
             futures.add(
-                    client.fetch("t", 1, i).map(entry -> entry.orElseThrow().payload().toString()));
+                    client.send(new Command.Fetch("t", 1, i))
+                            .map(reply -> ((Reply.Fetched) reply).payload().toString()));
         }
         for (int i = 0; i < futures.size(); i++) {
             assertThat(await(futures.get(i))).isEqualTo("" + i);

@@ -272,6 +272,25 @@ class ClientRecordsTest {
     }
 
     @Test
+    void readAndFetchReturnTopicOffsets() {
+        app.fill("trimmed", "kept");
+        await(app.client.send(new Command.Roll(topic)));
+        await(app.client.transaction(transaction -> transaction.append(topic, ORDER)));
+        Awaitility.await().until(() -> await(app.client.stableEnd(topic)).offset() == 2);
+        app.put("after the marker");
+        await(app.client.trim(topic, 1));
+
+        assertThat(await(app.client.read(topic, Place.FIRST, 1_000)).entries())
+                .extracting(Entry::topicOffset)
+                .containsExactly(1L);
+        assertThat(await(app.client.fetch(topic, 2, 0)).map(Entry::topicOffset)).contains(2L);
+        assertThat(await(app.client.fetch(topic, 2, 1)).map(Entry::topicOffset)).contains(4L);
+        assertThat(await(app.client.fetch(topic, 1, 2))).isEmpty();
+        assertThatThrownBy(() -> await(app.client.fetch(topic, 1, 0)))
+                .hasMessageContaining("trimmed");
+    }
+
+    @Test
     void readerReportsTrimmedEntriesAsMissed() {
         app.fill("a", "b", "c", "d");
         await(client.trim(topic, 3));

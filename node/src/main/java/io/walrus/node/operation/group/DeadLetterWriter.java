@@ -199,7 +199,7 @@ final class DeadLetterWriter {
                         state.pending().deliveries(entry.place()),
                         reason.isEmpty() ? otherwise : reason,
                         entry.payload())
-                .write(entry.record());
+                .write(entry.record(), entry.topicOffset());
     }
 
     /** False if the entry was gone when its letter was written. */

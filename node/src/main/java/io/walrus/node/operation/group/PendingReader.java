@@ -120,7 +120,7 @@ final class PendingReader {
                             original ->
                                     new StoredRecord(
                                             stored.appendedMillis(),
-                                            StoredRecord.NO_OFFSET,
+                                            DeadLetter.topicOffsetOf(stored.record()),
                                             original))
                     .ifPresentOrElse(
                             restored ->

@@ -24,6 +24,10 @@ record PlacedEntry(long place, Buffer stored, int key) {
         return StoredRecord.decode(stored).record();
     }
 
+    long topicOffset() {
+        return stored.getLong(Long.BYTES);
+    }
+
     /** The value, as TAKE returns it. */
     Buffer payload() {
         return flags() == 0 ? stored.slice(FLAGS_AT + 1, stored.length()) : record().payload();

@@ -164,9 +164,12 @@ final class ReadAhead {
         return placed;
     }
 
-    /** A single entry is not kept: it is delivered at once, and may exceed the reservation. */
+    /**
+     * A single entry is not kept: it is delivered at once, and may exceed the reservation. Entries
+     * without topic offsets are not kept either, because they may have them by their delivery.
+     */
     private List<PlacedEntry> keep(List<PlacedEntry> entries) {
-        if (entries.size() > 1) {
+        if (entries.size() > 1 && entries.get(0).topicOffset() != StoredRecord.NO_OFFSET) {
             long bytes = 0;
             for (PlacedEntry entry : entries) {
                 bytes += NodeMemory.OBJECT_BYTES + entry.stored().length();

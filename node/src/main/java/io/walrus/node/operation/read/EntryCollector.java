@@ -269,6 +269,10 @@ public final class EntryCollector implements RecordSink {
         return form == EntryForm.PAYLOAD;
     }
 
+    boolean hasTopicOffsets() {
+        return form == EntryForm.RECORD || form == EntryForm.PLACED;
+    }
+
     /** The entries so far, without their places. */
     public List<Buffer> entries() {
         return entries;
@@ -292,7 +296,7 @@ public final class EntryCollector implements RecordSink {
     }
 
     private Buffer copy(long offset, long appendedMillis, ByteBuffer stored, int body) {
-        boolean isWhole = form == EntryForm.RECORD || form == EntryForm.PLACED;
+        boolean isWhole = hasTopicOffsets();
         int start = isWhole ? body : EntryHeader.payloadStart(stored, body);
         int length = stored.limit() - start;
         Buffer entry =

@@ -187,6 +187,19 @@ public final class SegmentReader {
                         });
     }
 
+    /**
+     * Updates the view if a segment has no topic offsets in it, because the cluster may already
+     * have sealed the earlier segments. Without a quorum, the read continues without offsets.
+     */
+    CompletionStage<?> learnOffsets(TopicMetadata topic, int segment) {
+        boolean isUnknown =
+                topic.lastSegment().baseOffset().isEmpty()
+                        && topic.segment(segment)
+                                .filter(it -> it.baseOffset().isEmpty())
+                                .isPresent();
+        return isUnknown ? metadata.catchUp() : CONFIRMED;
+    }
+
     private static boolean isRenumbering(TopicMetadata topic) {
         return topic.compaction().filter(CompactionState::isRenumbering).isPresent();
     }

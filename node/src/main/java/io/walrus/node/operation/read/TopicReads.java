@@ -87,8 +87,11 @@ public final class TopicReads {
     public CompletionStage<ReadBatch> collect(
             TopicMetadata topic, CursorPosition place, EntryCollector collector) {
         CursorPosition from = startOfRead(topic, place);
-        return segments.confirm(topic, place)
-                .thenCompose(confirmed -> readFrom(topic, from, collector.placedIn(topic)))
+        CompletionStage<?> ready = segments.confirm(topic, place);
+        if (collector.hasTopicOffsets()) {
+            ready = ready.thenCompose(confirmed -> segments.learnOffsets(topic, from.segment()));
+        }
+        return ready.thenCompose(confirmed -> readFrom(topic, from, collector.placedIn(topic)))
                 .thenApply(result -> collector.finish(from, result));
     }
 

@@ -150,6 +150,6 @@ final class GroupRecordsTest {
 
         assertThat(group.takeRecords(9).values())
                 .map(StoredRecord::topicOffset)
-                .containsExactly(StoredRecord.NO_OFFSET, 1L);
+                .containsExactly(0L, 1L);
     }
 }
