@@ -75,6 +75,10 @@
     <vertx.junit.version>5.0.12</vertx.junit.version>
     <archunit.version>1.5.0</archunit.version>
     <jqwik.version>1.9.3</jqwik.version>
+    <reactor.version>3.7.11</reactor.version>
+    <mutiny.version>2.9.4</mutiny.version>
+    <reactive-streams.version>1.0.4</reactive-streams.version>
+    <testng.version>7.3.0</testng.version>
     <lincheck.version>3.7</lincheck.version>
     <jimfs.version>1.3.1</jimfs.version>
     <!-- The oldest Netty that the io_uring backend is tested with: that of Vert.x 5.0. -->
@@ -428,6 +432,26 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit-junit5</artifactId>
         <version>${archunit.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.projectreactor</groupId>
+        <artifactId>reactor-core</artifactId>
+        <version>${reactor.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.smallrye.reactive</groupId>
+        <artifactId>mutiny</artifactId>
+        <version>${mutiny.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.reactivestreams</groupId>
+        <artifactId>reactive-streams-tck-flow</artifactId>
+        <version>${reactive-streams.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.testng</groupId>
+        <artifactId>testng</artifactId>
+        <version>${testng.version}</version>
       </dependency>
       <dependency>
         <groupId>net.jqwik</groupId>

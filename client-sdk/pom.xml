@@ -200,6 +200,30 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.reactivestreams</groupId>
+      <artifactId>reactive-streams-tck-flow</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <!-- The next dependency replaces it. -->
+        <exclusion>
+          <groupId>org.testng</groupId>
+          <artifactId>testng</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.testng</groupId>
+      <artifactId>testng</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <!-- JUnit runs the TCK, which needs only the assertions of TestNG. -->
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>net.jqwik</groupId>
       <artifactId>jqwik</artifactId>
       <scope>test</scope>
@@ -231,6 +255,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <useModulePath>false</useModulePath>
+          <!-- TestNG is on the class path, but must not run the tests. -->
+          <testNGArtifactName>none:none</testNGArtifactName>
           <!-- Vert.x would use it for all JSON, and the client must work without it. -->
           <classpathDependencyExcludes>
             <exclude>com.fasterxml.jackson.core:jackson-databind</exclude>

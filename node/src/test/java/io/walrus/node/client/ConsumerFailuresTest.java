@@ -250,7 +250,7 @@ class ConsumerFailuresTest {
     }
 
     @Test
-    void subscriptionCancelledFromAnotherThreadCommitsOnlyWhatItDelivered() {
+    void subscriptionCancelledFromAnotherThreadDoesNotCommitTheEntryInFlight() {
         app.fill("a", "b", "c");
         app.client
                 .publisher(app.topic, new TopicReaderOptions().setCursor("me"))
@@ -262,12 +262,14 @@ class ConsumerFailuresTest {
                             @Override
                             public void onSubscribe(Flow.Subscription subscription) {
                                 subscribed.complete(subscription);
-                                subscription.request(3);
+                                subscription.request(Long.MAX_VALUE);
                             }
 
                             @Override
                             public void onNext(Entry entry) {
-                                subscribed.thenAcceptAsync(Flow.Subscription::cancel).join();
+                                if (entry.topicOffset() == 1) {
+                                    subscribed.thenAcceptAsync(Flow.Subscription::cancel).join();
+                                }
                             }
 
                             @Override
