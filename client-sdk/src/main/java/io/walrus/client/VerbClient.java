@@ -104,9 +104,7 @@ final class VerbClient implements WalrusClient {
         var leaders =
                 new LeaderConnections(
                         transport,
-                        address ->
-                                connectionTo(
-                                        address, vertx, eventLoop, transport, appendClock, options),
+                        address -> connectionTo(address, transport, appendClock, options),
                         System::nanoTime,
                         (millis, work) ->
                                 vertx.setTimer(
@@ -132,17 +130,13 @@ final class VerbClient implements WalrusClient {
 
     private static NodeConnection connectionTo(
             String address,
-            Vertx vertx,
-            Context eventLoop,
-            NodeConnection any,
+            TcpTransport any,
             TimeoutClock appendClock,
             WalrusClientOptions options) {
         boolean isTheOnlyOne = options.getAddresses().equals(List.of(address));
         return isTheOnlyOne || !options.isStraightToLeaders()
                 ? any
-                : TcpTransport.create(
-                                vertx,
-                                eventLoop,
+                : any.another(
                                 new WalrusClientOptions(options)
                                         .setAddresses(List.of(address))
                                         .setConnectRoundsMax(1))
