@@ -33,7 +33,12 @@ final class TopicDeleteCommand extends ServerCommand implements Runnable {
             commands.add(new Command.Delete(WalrusCommand.topic(commandLine(), topic)));
         }
         confirmation.require(
-                spec(), "permanently deletes every entry of " + String.join(", ", topics));
+                spec(),
+                "permanently deletes every entry of "
+                        + String.join(", ", topics)
+                        + (topics.size() == 1
+                                ? ", and the topic itself"
+                                : ", and the topics themselves"));
         ServerConnection connection = connect();
         for (int i = 0; i < commands.size(); i++) {
             if (connection.ask(commands.get(i)) instanceof Reply.Err err) {
