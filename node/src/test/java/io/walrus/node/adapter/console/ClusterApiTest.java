@@ -144,14 +144,9 @@ final class ClusterApiTest {
                 "PUT placed b",
                 "GROUPSET placed late 2 1 0 placed-dead");
         try {
-            await().untilAsserted(
-                            () ->
-                                    assertThat(
-                                                    rows(
-                                                            "group?topic=placed&group=late",
-                                                            "offset",
-                                                            "topicOffset"))
-                                            .containsExactly("1 2"));
+            String page = "group?topic=placed&group=late";
+            await().until(() -> cluster.page(page).getInteger("problemCount") == 0);
+            assertThat(rows(page, "offset", "topicOffset")).containsExactly("1 2");
         } finally {
             cluster.run("DELETE placed");
         }
