@@ -240,9 +240,9 @@ final class ConditionalAppendTest {
     @Test
     void competingTablesLoseNoUpdate() {
         WalrusClient embedded = create("counts");
+        WalrusClient remote = client(nodes.node(2).clientPort());
         TypedTable<String, String> one = await(typed(embedded, "counts").table());
-        TypedTable<String, String> other =
-                await(typed(client(nodes.node(2).clientPort()), "counts").table());
+        TypedTable<String, String> other = await(typed(remote, "counts").table());
         var updates = new ArrayList<Future<String>>();
         for (int i = 0; i < 12; i++) {
             updates.add(
@@ -261,7 +261,7 @@ final class ConditionalAppendTest {
             assertThat(one.get("key")).isNull();
         }
         assertThat(await(embedded.offsets("counts")).end()).isEqualTo(13);
-        await(Future.all(one.close(), other.close()));
+        await(Future.all(one.close(), remote.close()));
         assertThatThrownBy(() -> await(one.update("key", old -> "x")))
                 .hasMessageContaining("closed");
     }
