@@ -2,7 +2,9 @@
 
 import contextlib
 import ctypes
+import itertools
 import os
+import random
 import shutil
 import socket
 import struct
@@ -17,6 +19,10 @@ SOURCES = Path(__file__).resolve().parent
 ROOT = SOURCES.parents[2]
 BUILD = ROOT / "integration-tests/target/clients"
 TIMEOUT_SECONDS = 90
+
+# The system gives the higher ports to outgoing connections, which could take that of a server that is down.
+PORTS = range(10_240, 32_768)
+NEXT_PORTS = itertools.cycle(random.sample(PORTS, len(PORTS)))
 
 # The words of a command may be paths and numbers too.
 Command = Sequence[object]
@@ -93,8 +99,11 @@ def eventually(read, expected, timeout=30):
 
 
 def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return server.getsockname()[1]
+    """Returns a port that nobody listens on, and that is not returned again before all the others."""
+    for port in itertools.islice(NEXT_PORTS, len(PORTS)):
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            return port
+    raise OSError(f"found no free port between {PORTS[0]} and {PORTS[-1]}")
 
 
 def http_status(method: str, url: str, body: bytes | None = None) -> int | str:
