@@ -165,7 +165,7 @@ public final class GroupStream implements ReadStream<TakenEntry> {
         /**
          * Lets the hold on the oldest entry expire, which counts as a delivery. If that entry has
          * made the subscriber fail, it thus becomes a dead letter eventually, unlike those that
-         * were only queued behind it.
+         * were only queued after it.
          */
         synchronized void abandonOldest() {
             unsettled.values().stream().findFirst().ifPresent(held::remove);

@@ -254,7 +254,7 @@ public class WalrusClientException extends RuntimeException {
     /** Describes the failure in terms of the client's methods. */
     @Override
     public String getMessage() {
-        // Most failures are retried, and nobody reads their messages.
+        // Most failures are retried, so their messages are never read.
         String message = protocolMessage();
         return message == null ? null : MethodWording.of(message, asked);
     }

@@ -46,7 +46,7 @@ final class RecentKeys {
     /**
      * Whether a record's key certainly has no record in {@code [since, end)}.
      *
-     * @param since an offset in the segment, which is negative if it lies in an earlier one
+     * @param since an offset in the segment, which is negative if it is in an earlier one
      * @param end the offset of the segment's next entry
      */
     boolean isUnchanged(ByteBuffer record, long since, long end) {
