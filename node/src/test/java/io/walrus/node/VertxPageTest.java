@@ -155,12 +155,11 @@ class VertxPageTest {
     }
 
     @Test
-    void handlersUseTheUnorderedExecuteBlocking() throws IOException {
+    void blockingHandlersUseABlockingWorker() throws IOException {
         assertThat(snippets())
                 .map(Named::getPayload)
-                .filteredOn(snippet -> snippet.contains("-> vertx.executeBlocking("))
-                .isNotEmpty()
-                .allMatch(snippet -> snippet.contains(", false)"));
+                .anyMatch(snippet -> snippet.contains(".blocking().group("))
+                .noneMatch(snippet -> snippet.contains("-> vertx.executeBlocking("));
     }
 
     @Test

@@ -434,15 +434,15 @@ class CommandLinePartitionsTest {
 
     @Test
     void tailFollowsOneKey() throws Exception {
-        run("topic create followed").succeeded();
-        var tail = new FutureTask<>(() -> run("tail followed --record-key ada --from end -f -n 2"));
+        run("topic create watched").succeeded();
+        var tail = new FutureTask<>(() -> run("tail watched --record-key ada --from end -f -n 2"));
         new Thread(tail).start();
         List<TopicRecord> both = List.of(TopicRecord.of("bob", "no"), TopicRecord.of("ada", "yes"));
 
         Awaitility.await()
                 .until(
                         () -> {
-                            await(WALRUS.client().appendRecords("followed", both));
+                            await(WALRUS.client().appendRecords("watched", both));
                             return tail.isDone();
                         });
 
