@@ -19,6 +19,7 @@ final class Figures {
         MEMORY("resident memory per idle node, MiB", "%.0f"),
         FAILOVER("node killed, until every topic accepts a write, s", "%.2f"),
         READ("then one read from each topic, s", "%.2f"),
+        RESUMED("node killed, until every topic is written and read, s", "%.2f"),
         RESTART("that node's restart, s", "%.2f"),
         REPAIR("then until all replicas are complete, s", "%.2f");
 
@@ -59,6 +60,10 @@ final class Figures {
                         "failover ÷ that of one topic",
                         runs,
                         run -> failoverRatios(run).text("%.2f"))
+                + line(
+                        "written and read ÷ that of one topic",
+                        runs,
+                        run -> ratios(Row.RESUMED, run, new Run(server, 1)).text("%.2f"))
                 + line(
                         "restart ÷ that of an empty node",
                         runs,

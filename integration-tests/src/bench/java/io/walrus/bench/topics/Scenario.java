@@ -107,6 +107,7 @@ final class Scenario {
         within(options.limit, () -> leader.set(cluster.leaderOf(topics.get(0))));
         int victim = leader.get();
         progress.accept("killing node " + (victim + 1));
+        long killed = System.nanoTime();
         if (!time(
                 Row.FAILOVER,
                 () -> {
@@ -115,12 +116,15 @@ final class Scenario {
                 })) {
             return false;
         }
+        if (!time(Row.READ, () -> forAllTopics(Scenario::readFirst))) {
+            return false;
+        }
+        report(Row.RESUMED, secondsSince(killed));
         if (options.isFailoverOnly) {
             verifyAll();
             return true;
         }
-        if (!time(Row.READ, () -> forAllTopics(Scenario::readFirst))
-                || !time(Row.RESTART, () -> cluster.restart(victim))) {
+        if (!time(Row.RESTART, () -> cluster.restart(victim))) {
             return false;
         }
         boolean isRepaired = time(Row.REPAIR, this::awaitReplicas);
