@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.HdrHistogram.Histogram;
 import org.apache.kafka.clients.NetworkClient;
+import org.apache.kafka.clients.producer.internals.Sender;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -98,6 +99,8 @@ public final class KafkaBench {
         }
         // The clients warn about every connection attempt while a server is still starting.
         ((Logger) LoggerFactory.getLogger(NetworkClient.class)).setLevel(Level.ERROR);
+        // A producer also warns until Kafka has opened the partitions of a new topic.
+        ((Logger) LoggerFactory.getLogger(Sender.class)).setLevel(Level.ERROR);
 
         Files.createDirectories(options.results);
         String header =
@@ -133,6 +136,7 @@ public final class KafkaBench {
                     }
                 }
             }
+            measureCpuTime();
             List<KafkaRow> sealed =
                     rows.stream().filter(row -> row.measure().isOfSealedData()).toList();
             if (!sealed.isEmpty()) {
@@ -158,13 +162,21 @@ public final class KafkaBench {
                                         || measure == Measure.MEMORY_ANONYMOUS);
     }
 
+    private void measureCpuTime() throws Exception {
+        List<Workload> workloads = workloads(row -> row.measure().isCpuTime());
+        if (!workloads.isEmpty()) {
+            memoryName = CpuRows.MEMORY;
+            new CpuRows(options, workloads, this::report, progress).measure();
+            memoryName = WarmMemory.COLD;
+        }
+    }
+
     /** Rows with the same number of nodes and the same durability share their servers. */
     private void measureWarmServers(int nodes, boolean isDurable) throws Exception {
         List<Workload> workloads =
                 workloads(
                         row ->
-                                !row.measure().needsNewServers()
-                                        && !row.measure().isOfSealedData()
+                                row.measure().sharesWarmServers()
                                         && row.workload().nodes() == nodes
                                         && row.workload().isDurable() == isDurable);
         if (workloads.isEmpty()) {
@@ -215,7 +227,7 @@ public final class KafkaBench {
         return rows.stream()
                 .filter(row -> row.workload().equals(workload) && options.canRun(system, row))
                 .map(KafkaRow::measure)
-                .filter(measure -> !measure.needsNewServers() && !measure.isOfSealedData())
+                .filter(Measure::sharesWarmServers)
                 .toList();
     }
 
@@ -341,7 +353,12 @@ public final class KafkaBench {
         lastRates.put(run, rate);
         if (isMeasured) {
             Measure measure = workload.isDurable() ? Measure.DURABLE : Measure.PRODUCE;
-            report(brokers, measure, workload, rate, CpuTime.of(brokers).noteSince(cpuBefore, records));
+            report(
+                    brokers,
+                    measure,
+                    workload,
+                    rate,
+                    CpuTime.of(brokers).noteSince(cpuBefore, records));
         }
         if (isSelected(Measure.CONSUME, workload)
                 || isSelected(Measure.MEMORY_BUSY, workload)

@@ -8,6 +8,7 @@ import java.util.Locale;
 record KafkaRow(Measure measure, Workload workload) {
 
     private static final String BYTES_UNIT = "network bytes per byte";
+    private static final String CPU_UNIT = "ms of server CPU per GB";
 
     /** The cluster and the topic that a run uses. */
     record Workload(int nodes, int partitions, String codec, boolean isDurable) {}
@@ -17,6 +18,8 @@ record KafkaRow(Measure measure, Workload workload) {
         DURABLE("durable-%3$s-n%1$d-p%2$d", "records/s", 3),
         PRODUCE("produce-%3$s-n%1$d-p%2$d", "records/s", 1),
         CONSUME("consume-%3$s-n%1$d-p%2$d", "records/s", 1),
+        CPU_PRODUCE("cpu-produce-%3$s", CPU_UNIT, 0.6),
+        CPU_CONSUME("cpu-consume-%3$s", CPU_UNIT, 1),
         LINK_PRODUCE("link-produce-%3$s", "records/s", 1.1),
         LINK_CONSUME("link-consume-%3$s", "records/s", 1.1),
         BYTES_PRODUCE("bytes-produce-%3$s", BYTES_UNIT, 1.1),
@@ -71,6 +74,14 @@ record KafkaRow(Measure measure, Workload workload) {
             return this == START || this == FIRST_START || this == MEMORY_IDLE;
         }
 
+        boolean isCpuTime() {
+            return unit.equals(CPU_UNIT);
+        }
+
+        boolean sharesWarmServers() {
+            return !needsNewServers() && !isOfSealedData() && !isCpuTime();
+        }
+
         boolean isOfSealedData() {
             return compareTo(DISK) >= 0;
         }
@@ -89,6 +100,11 @@ record KafkaRow(Measure measure, Workload workload) {
                                         new Workload(nodes, partitions, codec, isDurable)));
                     }
                 }
+            }
+        }
+        for (Measure measure : List.of(Measure.CPU_PRODUCE, Measure.CPU_CONSUME)) {
+            for (String codec : List.of("none", "lz4")) {
+                rows.add(new KafkaRow(measure, new Workload(1, 12, codec, false)));
             }
         }
         for (Measure measure :
@@ -146,6 +162,9 @@ record KafkaRow(Measure measure, Workload workload) {
 
     /** Returns the target for the ratio of Walrus to Kafka, or NaN if there is none. */
     double target() {
+        if (measure == Measure.CPU_PRODUCE && !workload.codec().equals("none")) {
+            return 0.8;
+        }
         boolean mustLead =
                 measure == Measure.CONSUME
                         || (measure == Measure.PRODUCE && workload.partitions() > 1);
