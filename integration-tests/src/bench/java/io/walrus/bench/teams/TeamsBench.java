@@ -5,7 +5,6 @@ import io.walrus.bench.Comparison;
 import io.walrus.bench.Comparison.Figure;
 import io.walrus.bench.Comparison.Side;
 import io.walrus.bench.SteadyAppends;
-import io.walrus.bench.machine.IdlePriority;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.teams.Traffic.Kind;
 import io.walrus.client.WalrusClient;
@@ -223,7 +222,6 @@ public final class TeamsBench {
             Thread.sleep(500L * warmupSeconds);
             clients.values().forEach(Traffic::pause);
             throttleInTurns(clients, appends, new Comparison("warm-up", System.err));
-            IdlePriority.setForCompilers();
             for (int round = 1; round <= rounds; round++) {
                 comparison.beginRound(round);
                 throttleInTurns(clients, appends, comparison);

@@ -7,7 +7,6 @@ import io.walrus.bench.Comparison;
 import io.walrus.bench.Comparison.Figure;
 import io.walrus.bench.Comparison.Side;
 import io.walrus.bench.SteadyAppends;
-import io.walrus.bench.machine.IdlePriority;
 import io.walrus.bench.machine.Machine;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +18,7 @@ import java.util.stream.Stream;
  * Compares the latency of durable appends to a tiered topic on three nodes, with and without an
  * upload or a consumer of history.
  *
- * <p>The consumer and the store get all processor time that the nodes leave. A consumer of local
+ * <p>The consumer and the store compete with the nodes for the processors. A consumer of local
  * history shows how much of its effect is due to the store.
  */
 record AppendsRow(
@@ -61,10 +60,6 @@ record AppendsRow(
             consumer.readFor(smallObjects, options.window.multipliedBy(10));
             consumer.readFor(warmUp, options.window.multipliedBy(5));
             consumer.readFor(local, options.window.multipliedBy(2));
-            IdlePriority.setForCompilers();
-            IdlePriority.set(ProcessHandle.current().pid(), thread -> thread.startsWith("proxy-"));
-            IdlePriority.set(consumer.pid(), thread -> true);
-            IdlePriority.set(store.serverPid(), thread -> true);
             Machine.sync();
             for (int round = 1; round <= options.rounds; round++) {
                 results.beginRound(round);

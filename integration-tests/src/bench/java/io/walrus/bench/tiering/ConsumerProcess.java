@@ -33,10 +33,6 @@ final class ConsumerProcess implements AutoCloseable {
                         .start();
     }
 
-    long pid() {
-        return process.pid();
-    }
-
     /** Reads a topic again and again for some time, and returns the MiB per second. */
     double readFor(EventTopic topic, Duration time) throws IOException {
         process.outputWriter(UTF_8)

@@ -60,10 +60,6 @@ final class DelayedStore implements Closeable {
         return variables;
     }
 
-    long serverPid() {
-        return server.pid();
-    }
-
     long requests() {
         return reads() + writes();
     }

@@ -1,6 +1,5 @@
 package io.walrus.bench.tiering;
 
-import io.vertx.core.buffer.Buffer;
 import io.walrus.bench.BenchCluster;
 import io.walrus.bench.Comparison;
 import io.walrus.bench.Comparison.Figure;
@@ -22,7 +21,7 @@ record HistoryRow(
 
     void run() throws Exception {
         results.nameSides(options.segments + " segments", 10 * options.segments + " segments");
-        growJournals();
+
         var recent = new EventTopic(cluster, "recent", options.limit).fill(1, options.segments);
         var history = new EventTopic(cluster, "history", options.limit).tier();
         history.fill(options.segments, 1).awaitOffloaded();
@@ -46,17 +45,6 @@ record HistoryRow(
         }
     }
 
-    /** A journal grows to a fixed limit with small appends, whether they are kept or not. */
-    private void growJournals() {
-        String topic = "discarded";
-        Buffer entry = Buffer.buffer(new byte[64 << 10]);
-        cluster.call(client -> client.register(topic));
-        for (int i = 0; i < 128 * options.segments; i++) {
-            cluster.call(client -> client.append(topic, entry));
-        }
-        cluster.call(client -> client.delete(topic));
-    }
-
     /** The sizes come last, since the nodes delete dropped replicas in the background. */
     private void measure(Side side) throws Exception {
         for (int round = 1; round <= options.rounds; round++) {
@@ -65,7 +53,7 @@ record HistoryRow(
         }
         results.add(new Figure("live heap, MiB", 1.2), side, cluster.liveHeapMib());
         results.add(new Figure("local disk, MiB", 1.2), side, diskMib());
-        // At this size, the journal would hide the rest. The Raft log grows until each snapshot.
+        // The journal grows up to a fixed limit, and the Raft log until each snapshot.
         results.add(new Figure("without the journal, MiB"), side, diskMib("journal"));
         results.add(
                 new Figure("without the metadata too, MiB"), side, diskMib("journal", "metadata"));

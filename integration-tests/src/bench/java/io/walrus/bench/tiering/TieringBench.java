@@ -18,7 +18,7 @@ import java.util.List;
  * if a row failed or {@code --check} found a missed target, and 2 for bad arguments.
  */
 public final class TieringBench {
-    /** The last row lowers the priority of this JVM's compilers. */
+
     private static final List<String> ROWS = List.of("reads", "history", "appends");
 
     private static final String USAGE =
