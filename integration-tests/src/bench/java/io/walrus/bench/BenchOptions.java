@@ -7,7 +7,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** The command line of the benchmark, parsed and with its defaults. */
 final class BenchOptions {
@@ -15,8 +14,9 @@ final class BenchOptions {
             """
             usage: engine [options]        measure the log engine; --list names rows and engines
               --rows a,b          only these rows (default: all)
-              --engines a,b       only these participants, by the names that --list prints; a row's reference always runs
-              --baseline DIR      add the Walrus of this built checkout as a competitor
+              --engines a,b       only these participants, by the names that --list prints, and each row's reference
+              --no-references     do not add the references to --engines
+              --baseline DIR      add the Walrus of this built checkout as a competitor; repeatable
               --rounds N          alternating rounds (5)
               --seconds S         measured time of each run (2)
               --seconds-of R=S,…  another measured time for some rows: durable-100=10,topics-1000=10
@@ -55,9 +55,10 @@ final class BenchOptions {
     private int fillMib = 2048;
     private int smallTopics = 10_000;
     private List<Integer> warmGib = List.of(6);
-    private Optional<Build> baseline = Optional.empty();
+    private final List<Build> baselines = new ArrayList<>();
     private String heap = "1g";
     private List<String> moreFlags = List.of();
+    private boolean hasReferences = true;
     private boolean jfr;
     private boolean check;
     private Path directory = Path.of("target", "bench-data");
@@ -89,6 +90,7 @@ final class BenchOptions {
     private int take(String name, String value) {
         switch (name) {
             case "--quick" -> quick();
+            case "--no-references" -> hasReferences = false;
             case "--jfr" -> jfr = true;
             case "--check" -> check = true;
             case "--list" -> action = Action.LIST;
@@ -116,7 +118,7 @@ final class BenchOptions {
             case "--fill-mib" -> fillMib = Integer.parseInt(value);
             case "--small-topics" -> smallTopics = Integer.parseInt(value);
             case "--warm-gib" -> warmGib = WarmMemory.parseSizes(value);
-            case "--baseline" -> baseline = Optional.of(Build.in(value));
+            case "--baseline" -> Build.addBaseline(baselines, value);
             case "--heap" -> heap = value;
             case "--jvm" -> moreFlags = List.of(value.trim().split("\\s+"));
             case "--dir" -> directory = Path.of(value);
@@ -162,9 +164,9 @@ final class BenchOptions {
         }
         return all.stream()
                 .filter(row -> rows.isEmpty() || rows.contains(row.name()))
-                .map(row -> engines.isEmpty() ? row : row.only(engines))
+                .map(row -> engines.isEmpty() ? row : row.only(engines, hasReferences))
                 .filter(row -> !row.participants().isEmpty())
-                .map(row -> baseline.map(row::withBaseline).orElse(row))
+                .map(row -> row.withBaselines(baselines))
                 .toList();
     }
 

@@ -6,20 +6,44 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.jar.JarFile;
+import java.util.zip.CRC32;
 import java.util.zip.ZipFile;
 
-/** A build of Walrus to measure: the current one, or the one that {@code --baseline} names. */
-public record Build(Path jar) {
-    /** The name of the other build in options and results. */
+/**
+ * A build of Walrus to measure: the current one, or one that {@code --baseline} names.
+ *
+ * @param name what the results call it
+ */
+public record Build(String name, Path jar) {
+    public static final String CURRENT = "walrus";
     public static final String BASELINE = "baseline";
 
     public static Build current() {
-        return new Build(WalrusJar.path());
+        return new Build(CURRENT, WalrusJar.path());
+    }
+
+    public static boolean isBaseline(String name) {
+        return name.startsWith(BASELINE);
+    }
+
+    /** Handles one {@code --baseline} option. */
+    public static void addBaseline(List<Build> baselines, String checkout) {
+        Build build = in(checkout);
+        if (baselines.stream().anyMatch(other -> other.name.equals(build.name))) {
+            throw new IllegalArgumentException(
+                    "the directories of the baselines must have different names; rename "
+                            + checkout);
+        }
+        baselines.add(build);
     }
 
     /** Returns the build in a checkout, or throws IllegalArgumentException if it has none. */
     public static Build in(String checkout) {
-        Build build = new Build(Path.of(checkout, "node/target/walrus.jar").toAbsolutePath());
+        Path dir = Path.of(checkout).toAbsolutePath().normalize();
+        Build build =
+                new Build(
+                        BASELINE + "-" + dir.getFileName(), dir.resolve("node/target/walrus.jar"));
         for (Path file : List.of(build.jar(), build.launcher())) {
             if (Files.notExists(file)) {
                 throw new IllegalArgumentException(
@@ -34,6 +58,20 @@ public record Build(Path jar) {
     /** Returns the build's own {@code walrus} script, which chooses its JVM options. */
     public Path launcher() {
         return jar.resolveSibling("walrus");
+    }
+
+    public String version() throws IOException {
+        try (var file = new JarFile(jar.toFile())) {
+            return file.getManifest().getMainAttributes().getValue("Implementation-Version");
+        }
+    }
+
+    /** Returns a checksum of the jar and its launcher. */
+    public String checksum() throws IOException {
+        var crc = new CRC32();
+        crc.update(Files.readAllBytes(jar));
+        crc.update(Files.readAllBytes(launcher()));
+        return Long.toHexString(crc.getValue());
     }
 
     /** Returns true if the jar contains this package, which shows that it has a feature. */

@@ -2,10 +2,11 @@ package io.walrus.bench;
 
 import java.io.PrintStream;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** The figures and failures of one row, which compares two sides. One thread uses it. */
 public final class Comparison {
@@ -47,14 +48,13 @@ public final class Comparison {
         void run() throws Exception;
     }
 
-    private record Sample(Figure figure, Side side, int round, double value) {}
-
     private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final String row;
     private final PrintStream progress;
     private final long startNanos = System.nanoTime();
-    private final List<Sample> samples = new ArrayList<>();
+    private final Samples samples = new Samples();
+    private final Set<Figure> figures = new LinkedHashSet<>();
     private final List<String> failures = new ArrayList<>();
     private List<String> sideNames = List.of("reference", "subject");
     private long lastNoteNanos = startNanos;
@@ -76,7 +76,8 @@ public final class Comparison {
     }
 
     public void add(Figure figure, Side side, double value) {
-        samples.add(new Sample(figure, side, round, value));
+        figures.add(figure);
+        samples.add(name(figure), side.name(), round, value);
         note(side.of(sideNames) + ": " + figure.title() + ": " + Table.number(value));
     }
 
@@ -114,7 +115,7 @@ public final class Comparison {
     }
 
     public boolean meetsTargets() {
-        return figures().allMatch(this::meetsTarget);
+        return figures.stream().allMatch(this::meetsTarget);
     }
 
     /** Returns a Markdown table of medians, each with its minimum and maximum. */
@@ -122,7 +123,7 @@ public final class Comparison {
         var table = new StringBuilder("\n### " + row + "\n\n");
         table.append("| | " + String.join(" | ", sideNames) + " | ratio | target |\n");
         table.append("|---|---:|---:|---:|---|\n");
-        figures().map(this::line).forEach(table::append);
+        figures.stream().map(this::line).forEach(table::append);
         failures.forEach(failure -> table.append("\n- " + failure + "\n"));
         return table.toString();
     }
@@ -170,27 +171,14 @@ public final class Comparison {
     }
 
     private Spread ratios(Figure figure) {
-        List<Double> ratios = new ArrayList<>();
-        for (Sample subject : samples(figure, Side.SUBJECT).toList()) {
-            samples(figure, Side.REFERENCE)
-                    .filter(
-                            reference ->
-                                    reference.round() == subject.round() && reference.value() > 0)
-                    .forEach(reference -> ratios.add(subject.value() / reference.value()));
-        }
-        return Spread.of(ratios);
+        return samples.ratios(name(figure), Side.SUBJECT.name(), Side.REFERENCE.name());
     }
 
     private Spread values(Figure figure, Side side) {
-        return Spread.of(samples(figure, side).map(Sample::value).toList());
+        return samples.values(name(figure), side.name());
     }
 
-    private Stream<Sample> samples(Figure figure, Side side) {
-        return samples.stream()
-                .filter(sample -> sample.figure().equals(figure) && sample.side() == side);
-    }
-
-    private Stream<Figure> figures() {
-        return samples.stream().map(Sample::figure).distinct();
+    private String name(Figure figure) {
+        return Samples.name(row, figure.title());
     }
 }

@@ -1,6 +1,7 @@
 package io.walrus.bench;
 
 import io.walrus.bench.aging.AgingBench;
+import io.walrus.bench.child.Findings;
 import io.walrus.bench.engine.Engines;
 import io.walrus.bench.kafka.KafkaBench;
 import io.walrus.bench.machine.Machine;
@@ -135,7 +136,7 @@ public final class EngineBench {
                     Scores scores = measure(row, memory);
                     emit(report, Table.of(row, scores, memory.name()));
                     good &=
-                            scores.failures().isEmpty()
+                            scores.failures().keySet().stream().allMatch(Build::isBaseline)
                                     && (!options.check() || row.missed(scores).isEmpty());
                 }
             }
@@ -157,7 +158,7 @@ public final class EngineBench {
      * neighbours.
      */
     private Scores measure(Row row, WarmMemory memory) throws Exception {
-        Scores scores = new Scores();
+        Scores scores = new Scores(row);
         List<Participant> running = new ArrayList<>(row.participants());
         for (int round = 1; round <= options.rounds(); round++) {
             for (Participant participant : List.copyOf(running)) {
@@ -172,11 +173,10 @@ public final class EngineBench {
                                 row.name() + "-" + participant.label() + "-" + round);
                 try {
                     memory.giveToNextRun();
-                    scores.add(
-                            participant.label(),
-                            round,
-                            row.script().run(runDirectory, participant));
-                    progress.println(scores.line(participant.label(), round, row));
+                    Findings findings = row.script().run(runDirectory, participant);
+                    scores.add(participant.label(), round, findings);
+                    progress.println(
+                            Table.number(findings.values().get(row.metric())) + " " + row.unit());
                 } catch (ChildProcessException e) {
                     progress.println(e.getMessage());
                     if (e.leftOut()) {

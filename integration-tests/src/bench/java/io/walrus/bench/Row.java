@@ -35,32 +35,31 @@ record Row(
         return participants.stream().map(Participant::label).toList();
     }
 
-    /**
-     * The same row with these participants only, and the reference if anyone is left to compare.
-     */
-    Row only(List<String> wanted) {
+    /** Returns the row with only these participants, and optionally their reference. */
+    Row only(List<String> wanted, boolean keepsReference) {
         boolean anyone = participants.stream().anyMatch(one -> wanted.contains(one.label()));
         List<Participant> left =
                 participants.stream()
                         .filter(
                                 one ->
                                         wanted.contains(one.label())
-                                                || (anyone && one.label().equals(reference)))
+                                                || (keepsReference
+                                                        && anyone
+                                                        && one.label().equals(reference)))
                         .toList();
         return new Row(name, title, metric, unit, reference, extras, targets, left, script);
     }
 
-    /** Adds another build, which does the same work as the participant {@code walrus}. */
-    Row withBaseline(Build build) {
+    /** Adds other builds, which do the same work as the participant {@code walrus}. */
+    Row withBaselines(List<Build> builds) {
         List<Participant> all = new ArrayList<>(participants);
-        participants.stream()
-                .filter(one -> one.label().equals("walrus"))
-                .forEach(
-                        one ->
-                                all.add(
-                                        new Participant(
-                                                Build.BASELINE,
-                                                one.task().with("jar", build.jar()))));
+        for (Participant one : participants) {
+            if (one.label().equals(Build.CURRENT)) {
+                for (Build build : builds) {
+                    all.add(new Participant(build.name(), one.task().with("jar", build.jar())));
+                }
+            }
+        }
         return new Row(name, title, metric, unit, reference, extras, targets, all, script);
     }
 

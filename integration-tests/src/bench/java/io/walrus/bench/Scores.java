@@ -3,16 +3,21 @@ package io.walrus.bench;
 import io.walrus.bench.child.Findings;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.TreeMap;
 
 /** What the children of one row found, by participant and round. */
 final class Scores {
-    private final Map<String, Map<Integer, Map<String, Double>>> found = new LinkedHashMap<>();
+    private final Row row;
+    private final Samples samples = new Samples();
     private final Map<String, String> failures = new LinkedHashMap<>();
     private final Map<String, String> leftOut = new LinkedHashMap<>();
 
+    Scores(Row row) {
+        this.row = row;
+    }
+
     void add(String label, int round, Findings findings) {
-        found.computeIfAbsent(label, name -> new TreeMap<>()).put(round, findings.values());
+        findings.values()
+                .forEach((metric, value) -> samples.add(name(metric), label, round, value));
     }
 
     void failed(String label, String reason) {
@@ -34,30 +39,18 @@ final class Scores {
     }
 
     boolean has(String label) {
-        return found.containsKey(label);
+        return samples.count(name(row.metric()), label) > 0;
     }
 
     Spread spread(String label, String metric) {
-        return Spread.of(
-                found.get(label).values().stream()
-                        .mapToDouble(values -> values.getOrDefault(metric, Double.NaN))
-                        .toArray());
+        return samples.values(name(metric), label);
     }
 
-    /** Ratios are taken within a round, then their median: a slow minute of the machine hits both sides. */
     Spread ratios(String label, String reference, String metric) {
-        Map<Integer, Map<String, Double>> ours = found.get(label);
-        Map<Integer, Map<String, Double>> theirs = found.get(reference);
-        return Spread.of(
-                ours.keySet().stream()
-                        .filter(theirs::containsKey)
-                        .mapToDouble(round -> ours.get(round).get(metric) / theirs.get(round).get(metric))
-                        .toArray());
+        return samples.ratios(name(metric), label, reference);
     }
 
-    /** One run in short, for the progress. */
-    String line(String label, int round, Row row) {
-        Map<String, Double> values = found.get(label).get(round);
-        return Table.number(values.get(row.metric())) + " " + row.unit();
+    private String name(String metric) {
+        return Samples.name(row.name(), metric);
     }
 }

@@ -30,11 +30,11 @@ public final class Table {
                 text.append(line(row, participant, scores, compared)).append('\n');
             }
         }
-        if (scores.has("walrus") && scores.has(Build.BASELINE)) {
-            text.append(
-                    note(
-                            "walrus ÷ baseline:",
-                            scores.ratios("walrus", Build.BASELINE, row.metric()).text("%.2f")));
+        for (String label : row.labels()) {
+            if (Build.isBaseline(label)) {
+                Spread ratios = scores.ratios(Build.CURRENT, label, row.metric());
+                text.append(note("walrus ÷ " + label + ":", ratios.text("%.2f")));
+            }
         }
         scores.leftOut().forEach((label, reason) -> text.append(note(label, reason)));
         scores.failures().forEach((label, reason) -> text.append(note(label, "failed: " + reason)));

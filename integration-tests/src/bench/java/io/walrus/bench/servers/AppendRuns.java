@@ -161,6 +161,16 @@ final class AppendRuns {
         return next;
     }
 
+    /** Returns the milliseconds until the entries are acknowledged, and 0 for being ready. */
+    static double[] firstMillion(LogServer server, String log) throws IOException {
+        long startNanos = System.nanoTime();
+        try (LogConnection connection = server.connect()) {
+            connection.create(log);
+        }
+        fill(server, log, ENTRY_BYTES, 1_000_000);
+        return new double[] {(System.nanoTime() - startNanos) / 1e6, 0};
+    }
+
     /** Appends that many entries. */
     static void fill(LogServer server, String log, int entryBytes, long count) throws IOException {
         try (LogConnection connection = server.connect()) {

@@ -1,5 +1,6 @@
 package io.walrus.bench.servers;
 
+import io.walrus.bench.Build;
 import java.util.List;
 
 /**
@@ -24,6 +25,8 @@ record ServerRow(
 
     static final List<String> TIMES = List.of("p50", "p99", "p99.9", "largest");
     static final List<String> RATE = List.of("entries/s");
+
+    private static final List<String> SINCE_START = List.of("done", "ready");
 
     /** A row in which Walrus must be at least as good as the best peer. */
     ServerRow(
@@ -135,6 +138,15 @@ record ServerRow(
                         false,
                         ReadRuns.SHARED,
                         ReadRuns::groups),
+                new ServerRow(
+                        "first-million",
+                        "from starting a server until a million entries of 100 bytes are durable: ms",
+                        true,
+                        SINCE_START,
+                        true,
+                        NOTHING,
+                        (server, log, span) -> AppendRuns.firstMillion(server, log),
+                        0.35),
                 ofCommands(
                         "commands",
                         "32 writers each append if their own key is unchanged, durable",
@@ -162,6 +174,18 @@ record ServerRow(
         return metrics.equals(CommandRuns.METRICS);
     }
 
+    /** Whether each run starts a server of its own, and adds that time to its metrics. */
+    boolean needsNewServer() {
+        return metrics.equals(SINCE_START);
+    }
+
+    /** Whether a server takes part. NATS would need minutes for a million durable entries. */
+    boolean includes(String server) {
+        return hasConditions()
+                ? List.of(Build.CURRENT, "nats").contains(server)
+                : !(needsNewServer() && server.equals("nats"));
+    }
+
     private static ServerRow onBusyHost(int processes, double aim) {
         return new ServerRow(
                 "busy-" + processes,
@@ -175,8 +199,8 @@ record ServerRow(
                 aim);
     }
 
-    /** Returns the columns to which the aim applies: p99 and p99.9, or the rate. */
+    /** Returns the columns to which the aim applies: p99 and p99.9, or the first one. */
     List<Integer> aimed() {
-        return isTime ? List.of(1, 2) : List.of(0);
+        return metrics.equals(TIMES) ? List.of(1, 2) : List.of(0);
     }
 }

@@ -1,11 +1,11 @@
 package io.walrus.bench.servers;
 
 import io.walrus.bench.Build;
+import io.walrus.bench.Samples;
 import io.walrus.bench.Spread;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -14,16 +14,22 @@ import java.util.stream.IntStream;
  * those within a round.
  */
 final class ServerTable {
-    static final String OURS = "walrus";
+    private static final String OURS = Build.CURRENT;
+    private static final List<String> PEERS = List.of("redis", "nats");
 
     private static final int CONFLICTS_PER_MILLION_MAX = 10_000;
 
     private final ServerRow row;
-    private final Map<String, List<double[]>> found;
+    private final Samples samples = new Samples();
 
-    ServerTable(ServerRow row, Map<String, List<double[]>> found) {
+    ServerTable(ServerRow row) {
         this.row = row;
-        this.found = found;
+    }
+
+    void add(String server, int round, double[] values) {
+        for (int metric = 0; metric < values.length; metric++) {
+            samples.add(key(metric), server, round, values[metric]);
+        }
     }
 
     String text(String memory) {
@@ -38,8 +44,8 @@ final class ServerTable {
                                 + "\n\n| median (min–max) |");
         row.metrics().forEach(metric -> text.append(' ').append(metric).append(" |"));
         text.append("\n|---|").append("---:|".repeat(row.metrics().size()));
-        for (String name : found.keySet()) {
-            text.append(line(name, metric -> Spread.of(scores(name, metric)).text("%,.0f")));
+        for (String name : samples.systems(key(0))) {
+            text.append(line(name, metric -> samples.values(key(metric), name).text("%,.0f")));
         }
         if (hasPeer()) {
             text.append(
@@ -50,11 +56,10 @@ final class ServerTable {
                                             + " "
                                             + best(metric)));
         }
-        if (found.containsKey(OURS) && found.containsKey(Build.BASELINE)) {
-            text.append(
-                    line(
-                            "walrus ÷ baseline",
-                            metric -> ratios(Build.BASELINE, metric).text("%.2f")));
+        for (String name : samples.systems(key(0))) {
+            if (Build.isBaseline(name)) {
+                text.append(line("walrus ÷ " + name, metric -> ratios(name, metric).text("%.2f")));
+            }
         }
         return text.append('\n').toString();
     }
@@ -69,44 +74,26 @@ final class ServerTable {
                 .collect(Collectors.joining(" | ", "\n| " + name + " | ", " |"));
     }
 
-    private List<Double> scores(String name, int metric) {
-        return found.get(name).stream().map(values -> values[metric]).toList();
-    }
-
-    private double median(String name, int metric) {
-        return Spread.of(scores(name, metric)).median();
+    private String key(int metric) {
+        return Samples.name(row.name(), row.metrics().get(metric));
     }
 
     private boolean hasPeer() {
-        return found.containsKey(OURS) && !best(0).isEmpty();
+        return samples.count(key(0), OURS) > 0 && !best(0).isEmpty();
     }
 
-    /** The peer with the best median. */
     private String best(int metric) {
-        String best = "";
-        for (String name : found.keySet()) {
-            if (!name.equals(OURS)
-                    && !name.equals(Build.BASELINE)
-                    && (best.isEmpty() || isBetter(median(name, metric), median(best, metric)))) {
-                best = name;
-            }
-        }
-        return best;
-    }
-
-    private boolean isBetter(double one, double other) {
-        return !Double.isNaN(one) && (Double.isNaN(other) || one < other == row.isTime());
+        return samples.best(key(metric), PEERS, row.isTime()).orElse("");
     }
 
     private Spread ratios(String other, int metric) {
-        return Spread.ofRatios(scores(OURS, metric), scores(other, metric));
+        return samples.ratios(key(metric), OURS, other);
     }
 
     /** Returns true if the node reaches the row's aim, or if there is no peer. */
     boolean reachesAim() {
         if (row.hasConditions()
-                && found.containsKey(OURS)
-                && median(OURS, 1) >= CONFLICTS_PER_MILLION_MAX) {
+                && samples.values(key(1), OURS).median() >= CONFLICTS_PER_MILLION_MAX) {
             return false;
         }
         if (!hasPeer()) {

@@ -1,12 +1,14 @@
 package io.walrus.bench.servers;
 
 import io.walrus.bench.Build;
+import io.walrus.bench.wire.ClassCache;
 import io.walrus.bench.wire.NatsCluster;
 import io.walrus.bench.wire.Peers;
 import io.walrus.bench.wire.Server;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -29,14 +31,15 @@ final class Servers {
     /** A node with the defaults; with a flight recording, if one is named. */
     static LogServer walrus(Build build, Path dir, ServerRow row, Sizes sizes, Path recording)
             throws IOException {
-        Map<String, String> environment =
-                recording == null
-                        ? Map.of()
-                        : Map.of(
-                                "JAVA_TOOL_OPTIONS",
-                                "-XX:StartFlightRecording=settings=profile,dumponexit=true,filename="
-                                        + recording);
+        Map<String, String> environment = new HashMap<>(new ClassCache(build, dir).environment());
+        if (row.needsNewServer()) {
+            environment.put("WALRUS_WARM_UP", Server.DEFAULT_WARM_UP);
+        }
         if (recording != null) {
+            environment.put(
+                    "JAVA_TOOL_OPTIONS",
+                    "-XX:StartFlightRecording=settings=profile,dumponexit=true,filename="
+                            + recording);
             Files.createDirectories(recording.getParent());
         }
         Server node =

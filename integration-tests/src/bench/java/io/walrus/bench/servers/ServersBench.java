@@ -3,61 +3,58 @@ package io.walrus.bench.servers;
 import io.walrus.bench.Build;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
+import io.walrus.bench.wire.ClassCache;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Timer;
-import java.util.TimerTask;
+import java.util.Set;
 
 /**
  * Rows in which the servers take turns, as Markdown on standard output.
  *
- * <p>The servers of a row are started together and stay for all its rounds, so that a young one is
- * not compared with an old one; only one of them has work at a time. Exit code 0: all measured; 1:
- * a run failed, or {@code --check} was given and an aim was missed; 2: bad arguments.
+ * <p>Rows with the same durability share their servers, which are warmed up with all those rows.
+ * Only one server has work at a time. Exit code 0: all measured; 1: a run of Walrus failed, or
+ * {@code --check} was given and an aim was missed; 2: bad arguments.
  */
 public final class ServersBench {
-    private static final double RUN_SECONDS_MAX = 30;
+    private static final int WARM_UP_RUNS_MAX = 8;
+    private static final double WARM_UP_RUN_SECONDS = 1.5;
 
-    private static final int WARM_UP_RUNS = 8;
-    private static final String FILLED = "filled";
+    private record Entrant(ServerRow row, Competitor competitor) {}
 
     private final ServersOptions options;
     private final PrintStream out;
     private final PrintStream progress;
-    private final Map<String, Kind> kinds = new LinkedHashMap<>();
+    private final List<Build> builds = new ArrayList<>(List.of(Build.current()));
+    private final List<Competitor> competitors = new ArrayList<>();
+    private final Set<Entrant> failed = new HashSet<>();
     private boolean isGood = true;
-    private int logs;
 
     private ServersBench(ServersOptions options, PrintStream out, PrintStream progress) {
         this.options = options;
         this.out = out;
         this.progress = progress;
-        kinds.put(
-                ServerTable.OURS,
-                new Kind(
-                        (dir, row, sizes) ->
-                                Servers.walrus(
-                                        Build.current(), dir, row, sizes, options.recording(row)),
-                        new Sizes(1_000, 100)));
-        kinds.put("redis", new Kind(Servers::redis, new Sizes(1_000, 100)));
-        kinds.put("nats", new Kind(Servers::nats, new Sizes(1_000, 100)));
-        options.baseline()
-                .ifPresent(
-                        build ->
-                                kinds.put(
-                                        Build.BASELINE,
-                                        new Kind(
-                                                (dir, row, sizes) ->
-                                                        Servers.walrus(
-                                                                build, dir, row, sizes, null),
-                                                new Sizes(1_000, 100))));
+        builds.addAll(options.baselines());
+        builds.removeIf(build -> !options.takes(build.name()));
+        builds.forEach(
+                build -> competitors.add(new Competitor(build.name(), node(build), options)));
+        competitors.add(new Competitor("redis", Servers::redis, options));
+        competitors.add(new Competitor("nats", Servers::nats, options));
+        competitors.removeIf(competitor -> !options.takes(competitor.name));
     }
 
-    private record Kind(Servers.Start start, Sizes best) {}
+    private Servers.Start node(Build build) {
+        return (dir, row, sizes) ->
+                Servers.walrus(
+                        build,
+                        dir,
+                        row,
+                        sizes,
+                        Build.isBaseline(build.name()) ? null : options.recording(row));
+    }
 
     /** Measures what the arguments say and returns the exit code. */
     public static int run(String[] args, PrintStream out, PrintStream progress) throws Exception {
@@ -82,140 +79,116 @@ public final class ServersBench {
         out.println(Machine.describe(options.dir()) + "\n");
         Machine.warnIfBusy(progress);
 
+        for (boolean isDurable : List.of(false, true)) {
+            measureWarmServers(
+                    options.rows().stream()
+                            .filter(row -> !row.needsNewServer() && row.isDurable() == isDurable)
+                            .toList());
+        }
         for (ServerRow row : options.rows()) {
-            Map<String, LogServer> servers = new LinkedHashMap<>();
-            try {
-                start(row, servers);
-                fill(row, servers);
-                List<String> names = List.copyOf(servers.keySet());
-                warmUp(row, servers);
-                for (int gib : options.warmGib()) {
-                    try (WarmMemory memory = new WarmMemory(gib, progress)) {
-                        ServerTable table =
-                                new ServerTable(row, rounds(row, names, servers, memory));
-                        out.println(table.text(memory.name()));
-                        isGood &= !options.check() || table.reachesAim();
+            if (row.needsNewServer()) {
+                for (Build build : builds) {
+                    new ClassCache(build, options.dir()).fill();
+                }
+                measure(List.of(row));
+            }
+        }
+    }
+
+    private void measureWarmServers(List<ServerRow> rows) throws Exception {
+        try {
+            warmUp(rows);
+            measure(rows);
+        } finally {
+            for (Competitor competitor : competitors) {
+                competitor.close();
+            }
+        }
+    }
+
+    /**
+     * Uses several runs, because a JVM recompiles code when a topic or a connection first ends.
+     * Redis and NATS compile nothing, so they get every fourth run unless a client library drives
+     * them.
+     */
+    private void warmUp(List<ServerRow> rows) throws Exception {
+        int runs =
+                (int)
+                        Math.min(
+                                WARM_UP_RUNS_MAX,
+                                Math.ceil(options.warmupSeconds() / WARM_UP_RUN_SECONDS));
+        for (int run = 0; run < runs; run++) {
+            for (ServerRow row : rows) {
+                progress.println(row.name() + " warm-up");
+                for (Competitor competitor : competitorsIn(row)) {
+                    if (competitor.isWalrus() || row.hasConditions() || run % 4 == 0) {
+                        takeTurn(row, competitor, new Span(0, options.warmupSeconds() / runs));
                     }
                 }
-            } finally {
-                for (LogServer server : servers.values()) {
-                    server.close();
+            }
+        }
+    }
+
+    private void measure(List<ServerRow> rows) throws Exception {
+        for (int gib : options.warmGib()) {
+            try (WarmMemory memory = new WarmMemory(gib, progress)) {
+                for (ServerRow row : rows) {
+                    ServerTable table = rounds(row, memory);
+                    out.println(table.text(memory.name()));
+                    isGood &= !options.check() || table.reachesAim();
                 }
             }
         }
     }
 
-    private void start(ServerRow row, Map<String, LogServer> servers) throws Exception {
-        for (Map.Entry<String, Kind> kind : kinds.entrySet()) {
-            boolean isAble =
-                    !row.hasConditions()
-                            || List.of(ServerTable.OURS, "nats").contains(kind.getKey());
-            if (isAble && options.takes(kind.getKey())) {
-                try {
-                    servers.put(
-                            kind.getKey(),
-                            kind.getValue()
-                                    .start()
-                                    .start(
-                                            options.dir(),
-                                            row,
-                                            options.sizes(kind.getValue().best())));
-                } catch (MissingServerException missing) {
-                    progress.println(
-                            "=== SKIPPED " + kind.getKey() + ": " + missing.getMessage() + " ===");
-                }
-            }
-        }
-    }
-
-    private static void fill(ServerRow row, Map<String, LogServer> servers) throws IOException {
-        if (row.fill().entries() == 0) {
-            return;
-        }
-        for (LogServer server : servers.values()) {
-            try (LogConnection connection = server.connect()) {
-                connection.create(FILLED);
-            }
-            AppendRuns.fill(server, FILLED, row.fill().bytes(), row.fill().entries());
-        }
-    }
-
-    /** Returns the results of each server by round. A different server starts each round. */
-    private Map<String, List<double[]>> rounds(
-            ServerRow row, List<String> names, Map<String, LogServer> servers, WarmMemory memory)
-            throws Exception {
-        Map<String, List<double[]>> found = new LinkedHashMap<>();
-        names.forEach(name -> found.put(name, new ArrayList<>()));
+    /** A different server starts each round. */
+    private ServerTable rounds(ServerRow row, WarmMemory memory) throws Exception {
+        ServerTable table = new ServerTable(row);
         Span span = new Span(options.seconds() / 10, options.seconds());
         for (int round = 1; round <= options.rounds(); round++) {
-            for (int i = 0; i < names.size(); i++) {
-                String name = names.get((round + i) % names.size());
-                if (servers.containsKey(name)) {
+            List<Competitor> order = new ArrayList<>(competitorsIn(row));
+            Collections.rotate(order, -round);
+            for (Competitor competitor : order) {
+                // Rows that read a filled log need no new pages.
+                if (row.fill().entries() == 0) {
                     memory.giveToNextRun();
-                    double[] values = takeTurn(row, servers, span, name);
-                    memory.stop();
-                    progress.printf(
-                            "%s round %d %s: %s%n",
-                            row.name(), round, name, ServerTable.values(values));
-                    found.get(name).add(values);
                 }
+                double[] values = takeTurn(row, competitor, span);
+                memory.stop();
+                progress.printf(
+                        "%s round %d %s: %s%n",
+                        row.name(), round, competitor.name, ServerTable.values(values));
+                table.add(competitor.name, round, values);
             }
         }
-        return found;
+        return table;
     }
 
-    /** Uses several runs, because a JVM recompiles code when a topic or a connection first ends. */
-    private void warmUp(ServerRow row, Map<String, LogServer> servers) throws Exception {
-        progress.println(row.name() + " warm-up");
-        Span span = new Span(0, options.warmupSeconds() / WARM_UP_RUNS);
-        for (int i = 0; i < WARM_UP_RUNS; i++) {
-            for (String name : List.copyOf(servers.keySet())) {
-                takeTurn(row, servers, span, name);
-            }
-        }
+    private List<Competitor> competitorsIn(ServerRow row) {
+        return competitors.stream()
+                .filter(one -> row.includes(one.name) && !failed.contains(new Entrant(row, one)))
+                .toList();
     }
 
-    /** Removes a server that fails, since its backlog could slow down the others. */
-    private double[] takeTurn(ServerRow row, Map<String, LogServer> servers, Span span, String name)
-            throws Exception {
-        double[] values = run(row, servers.get(name), span, name);
-        if (Double.isNaN(values[0])) {
-            servers.remove(name).close();
-        }
-        return values;
-    }
-
-    /** A run that fails finds nothing. */
-    private double[] run(ServerRow row, LogServer server, Span span, String name) throws Exception {
-        boolean isFilled = row.fill().entries() > 0;
-        String log = isFilled ? FILLED : "t" + ++logs;
-        Timer timer = new Timer("run-timer", true);
-        timer.schedule(
-                new TimerTask() {
-                    @Override
-                    public void run() {
-                        progress.println(row.name() + " " + name + " takes too long and is ended");
-                        server.kill();
-                    }
-                },
-                (long) (1_000 * (RUN_SECONDS_MAX + 2 * span.seconds())));
-        try (LogConnection connection = server.connect()) {
-            if (isFilled) {
-                return row.measurement().run(server, log, span);
+    /** Stops a server that fails, since its backlog could slow down the others, and returns NaN. */
+    private double[] takeTurn(ServerRow row, Competitor competitor, Span span) throws Exception {
+        try {
+            return competitor.run(row, span);
+        } catch (MissingServerException missing) {
+            progress.println(
+                    "=== SKIPPED " + competitor.name + ": " + missing.getMessage() + " ===");
+            competitors.remove(competitor);
+        } catch (IOException | IllegalStateException failure) {
+            progress.println(
+                    row.name() + " " + competitor.name + " failed: " + failure.getMessage());
+            isGood &= !competitor.name.equals(Build.CURRENT);
+            failed.add(new Entrant(row, competitor));
+            competitor.close();
+            if (competitor.isWalrus()) {
+                // A new node would run the other rows without their warm-up.
+                competitors.remove(competitor);
             }
-            connection.create(log);
-            try {
-                return row.measurement().run(server, log, span);
-            } finally {
-                connection.delete(log);
-                Machine.sync();
-            }
-        } catch (IOException | IllegalStateException failed) {
-            progress.println(row.name() + " " + name + " failed: " + failed.getMessage());
-            isGood &= name.equals(Build.BASELINE);
-            return row.metrics().stream().mapToDouble(metric -> Double.NaN).toArray();
-        } finally {
-            timer.cancel();
         }
+        return row.metrics().stream().mapToDouble(metric -> Double.NaN).toArray();
     }
 }

@@ -3,9 +3,9 @@ package io.walrus.bench.servers;
 import io.walrus.bench.Build;
 import io.walrus.bench.machine.WarmMemory;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 
 /** The command line, parsed and with its defaults. */
 final class ServersOptions {
@@ -14,15 +14,15 @@ final class ServersOptions {
             usage: servers [options]   one node beside Redis Streams and NATS JetStream
               --rows a,b       only these rows; --list names them
               --servers a,b    only these of walrus, redis, nats
-              --baseline DIR   add the Walrus of this built checkout as a competitor
+              --baseline DIR   add the Walrus of this built checkout as a competitor; repeatable
               --rounds N       alternating rounds (5)
               --seconds S      measured time of each run (4)
-              --warmup S       load on each server before each row (20)
+              --warmup S       each row's load on each node before the first round (20)
               --in-flight N    appends in flight in the pipelined rows (what suits each server best)
               --take N         entries that a worker takes at once (likewise)
               --warm-gib N,N   GiB of memory to keep warm; 0 is cold, and 0,3 measures both (0)
               --dir DIR        where the servers write (target/bench-data)
-              --jfr            a flight recording of the node for each row, in target/bench-results
+              --jfr            a flight recording of the node for each durability, in target/bench-results
               --quick          1 round of 1 s: a smoke test, not a measurement
               --check          exit 1 if the node misses the aim of a row
               --list           print the rows, measure nothing
@@ -36,7 +36,7 @@ final class ServersOptions {
     private int inFlight;
     private int taken;
     private List<Integer> warmGib = List.of(0);
-    private Optional<Build> baseline = Optional.empty();
+    private final List<Build> baselines = new ArrayList<>();
     private Path dir = Path.of("target", "bench-data");
     private boolean jfr;
     private boolean check;
@@ -93,7 +93,7 @@ final class ServersOptions {
             case "--in-flight" -> inFlight = Integer.parseInt(value);
             case "--take" -> taken = Integer.parseInt(value);
             case "--warm-gib" -> warmGib = WarmMemory.parseSizes(value);
-            case "--baseline" -> baseline = Optional.of(Build.in(value));
+            case "--baseline" -> Build.addBaseline(baselines, value);
             case "--dir" -> dir = Path.of(value);
             default -> throw new IllegalArgumentException("unknown option: " + name);
         }
@@ -106,7 +106,7 @@ final class ServersOptions {
     }
 
     boolean takes(String server) {
-        return servers.isEmpty() || servers.contains(server) || server.equals(Build.BASELINE);
+        return servers.isEmpty() || servers.contains(server) || Build.isBaseline(server);
     }
 
     int rounds() {
@@ -125,8 +125,8 @@ final class ServersOptions {
         return best.with(inFlight, taken);
     }
 
-    Optional<Build> baseline() {
-        return baseline;
+    List<Build> baselines() {
+        return baselines;
     }
 
     List<Integer> warmGib() {

@@ -18,6 +18,9 @@
  *   <li>In {@code busy-N}, it does so durably while N shell loops spin. The aims assume two cores.
  *   <li>In {@code end-to-end}, a producer sends 10,000 entries of 100 bytes per second without
  *       waiting. Each is timed from its scheduled send time until a consumer has it.
+ *   <li>{@code first-million} runs from launching a server on an empty directory until it has
+ *       acknowledged a million durable entries of 100 bytes, with 1,000 in flight on one
+ *       connection. The node has its default options, and the class archive from an earlier start.
  *   <li>In {@code commands}, 32 threads each append 100 bytes to a key of their own in one log, if
  *       that key is unchanged, and wait for the result. Unlike the other rows, they share one Java
  *       client with its default options. JetStream's condition is the expected last sequence of a

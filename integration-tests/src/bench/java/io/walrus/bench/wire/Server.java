@@ -20,6 +20,9 @@ import java.util.stream.Stream;
 
 /** A server in a process of its own, on a free port; closing kills it and removes its files. */
 public final class Server implements AutoCloseable {
+    /** The value of {@code WALRUS_WARM_UP} that leaves the choice to the node. */
+    public static final String DEFAULT_WARM_UP = "";
+
     private static final List<String> JVM_FLAGS = List.of("-Xms512m", "-Xmx512m", "-XX:+UseG1GC");
     private static final Pattern CLIENTS = Pattern.compile("clients +\\S+:(\\d+)");
     private static final Pattern RAFT = Pattern.compile("raft +(\\S+:\\d+)");
@@ -94,6 +97,7 @@ public final class Server implements AutoCloseable {
         // Rows warm their nodes up with their own work, and an idle node must not disturb the run
         // of a peer.
         all.putIfAbsent("WALRUS_WARM_UP", "0");
+        all.remove("WALRUS_WARM_UP", DEFAULT_WARM_UP);
         all.put("JAVA_HOME", System.getProperty("java.home"));
         Path own = Files.createTempDirectory(dir, "node");
         List<String> command =

@@ -1,6 +1,7 @@
 package io.walrus.bench.wire;
 
 import io.walrus.bench.Build;
+import io.walrus.bench.Samples;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
 import java.io.IOException;
@@ -9,11 +10,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -32,7 +31,7 @@ public final class WireBench {
                    client [options] the client beside a bare socket
                    cluster [options] three nodes with three replicas beside NATS JetStream and Kafka
               --rows a,b       only these rows
-              --baseline DIR   add the Walrus of this built checkout as a competitor
+              --baseline DIR   add the Walrus of this built checkout as a competitor; repeatable
               --rounds N       alternating rounds (5)
               --seconds S      measured time of each run (5)
               --warmup S       load on each system: once if the rounds share their servers (20),
@@ -56,7 +55,7 @@ public final class WireBench {
     private double seconds = 5;
     private OptionalDouble warmupSeconds = OptionalDouble.empty();
     private List<Integer> warmGib = List.of(6);
-    private Optional<Build> baseline = Optional.empty();
+    private final List<Build> baselines = new ArrayList<>();
     private int warmRounds = 4;
     private boolean check;
     private int participantsMax = Integer.MAX_VALUE;
@@ -91,7 +90,7 @@ public final class WireBench {
                 case "--warmup" -> warmupSeconds = OptionalDouble.of(Double.parseDouble(args[++i]));
                 case "--warm-rounds" -> warmRounds = Integer.parseInt(args[++i]);
                 case "--warm-gib" -> warmGib = WarmMemory.parseSizes(args[++i]);
-                case "--baseline" -> baseline = Optional.of(Build.in(args[++i]));
+                case "--baseline" -> Build.addBaseline(baselines, args[++i]);
                 case "--dir" -> dir = Path.of(args[++i]);
                 case "--check" -> check = true;
                 case "--alone" -> participantsMax = 1;
@@ -123,8 +122,8 @@ public final class WireBench {
     }
 
     private boolean measure(WireRow row, PrintStream out, PrintStream progress) throws Exception {
-        try (WireRow.Stage stage = open(row, Build.current());
-                WireRow.Stage other = baseline.isPresent() ? open(row, baseline.get()) : null) {
+        List<WireRow.Stage> others = new ArrayList<>();
+        try (WireRow.Stage stage = open(row, Build.current())) {
             List<Competitor> competitors = new ArrayList<>();
             stage.participants().entrySet().stream()
                     .limit(participantsMax)
@@ -135,11 +134,13 @@ public final class WireBench {
                                                     one.getKey(),
                                                     Build.current(),
                                                     one.getValue())));
-            if (other != null) {
+            for (Build build : baselines) {
+                WireRow.Stage other = open(row, build);
+                others.add(other);
                 competitors.add(
                         new Competitor(
-                                Build.BASELINE,
-                                baseline.get(),
+                                build.name(),
+                                build,
                                 other.participants().values().iterator().next()));
             }
             if (stage.sharesServers()) {
@@ -153,12 +154,17 @@ public final class WireBench {
                 try (WarmMemory memory = new WarmMemory(gib, progress)) {
                     good &=
                             table.print(
+                                    competitors.stream().map(Competitor::label).toList(),
                                     scores(row, competitors, leadSeconds, memory, progress),
                                     memory.name(),
                                     out);
                 }
             }
             return good;
+        } finally {
+            for (WireRow.Stage other : others) {
+                other.close();
+            }
         }
     }
 
@@ -180,23 +186,25 @@ public final class WireBench {
         }
     }
 
-    private Map<String, List<Double>> scores(
+    private Samples scores(
             WireRow row,
             List<Competitor> competitors,
             double leadSeconds,
             WarmMemory memory,
             PrintStream progress)
             throws Exception {
-        Map<String, List<Double>> scores = new LinkedHashMap<>();
-        competitors.forEach(one -> scores.put(one.label(), new ArrayList<>()));
+        Samples scores = new Samples();
         List<Competitor> order = new ArrayList<>(competitors);
         for (int round = 1; round <= rounds; round++) {
             for (Competitor one : order) {
                 Setting setting = new Setting(one.build(), dir, seconds, leadSeconds);
                 Machine.sync();
                 memory.giveToNextRun();
-                scores.get(one.label())
-                        .add(score(row.name() + " round " + round, one, setting, progress));
+                scores.add(
+                        row.name(),
+                        one.label(),
+                        round,
+                        score(row.name() + " round " + round, one, setting, progress));
                 memory.stop();
             }
             Collections.rotate(order, -1);

@@ -1,10 +1,10 @@
 package io.walrus.bench.wire;
 
 import io.walrus.bench.Build;
+import io.walrus.bench.Samples;
 import io.walrus.bench.Spread;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -71,21 +71,20 @@ record WireRow(
     }
 
     /** Prints the table and says whether all targets were reached. */
-    boolean print(Map<String, List<Double>> scores, String memory, PrintStream out) {
+    boolean print(List<String> labels, Samples scores, String memory, PrintStream out) {
         out.printf("### %s: %s; %s%n%n", name, title, memory);
         out.printf(
                 "| | %s: median (min–max) | ours ÷ this | target |%n|---|---:|---:|---|%n", unit);
-        List<String> labels = new ArrayList<>(scores.keySet());
-        List<Double> ours = scores.get(labels.get(0));
-        boolean isAlone = labels.stream().skip(1).allMatch(Build.BASELINE::equals);
+
+        boolean isAlone = labels.stream().skip(1).allMatch(Build::isBaseline);
         boolean good = true;
         for (int i = 0; i < labels.size(); i++) {
             String label = labels.get(i);
-            Spread own = Spread.of(scores.get(label));
-            Spread ratios = Spread.ofRatios(ours, scores.get(label));
+            Spread own = scores.values(name, label);
+            Spread ratios = scores.ratios(name, labels.get(0), label);
             String verdict = "";
             int at = isAlone ? i : i - 1;
-            if (!label.equals(Build.BASELINE) && at >= 0 && at < targets.size()) {
+            if (!Build.isBaseline(label) && at >= 0 && at < targets.size()) {
                 double target = targets.get(at);
                 double median = (isAlone ? own : ratios).median();
                 boolean reached = isMost ? median <= target : median >= target;
