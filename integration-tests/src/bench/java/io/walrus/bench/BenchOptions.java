@@ -33,7 +33,8 @@ final class BenchOptions {
               --quick             1 round of 1 s after 0.5 s, small fills: a smoke test, not a measurement
               --check             exit 1 if a target is missed
               --list              print rows and engines, measure nothing
-            usage: node | client | cluster | servers | kafka | link [options] measure what goes over the wire; an unknown option prints them
+            The other suites are headline, servers, kafka, link, cluster, topics, aging, teams, tiering, node and client.
+            SUITE --help prints their options.
             """;
 
     /** What to do. */
@@ -76,9 +77,7 @@ final class BenchOptions {
         }
         if (!args[0].equals("engine")) {
             throw new IllegalArgumentException(
-                    "the first word says what to measure: expected engine, node, client, cluster, servers or kafka, found '"
-                            + args[0]
-                            + "'");
+                    "expected the name of a suite, found '" + args[0] + "'");
         }
         for (int i = 1; i < args.length; i++) {
             i += options.take(args[i], i + 1 < args.length ? args[i + 1] : null);

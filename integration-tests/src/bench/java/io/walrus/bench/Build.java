@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.jar.JarFile;
 import java.util.zip.CRC32;
+import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
 /**
@@ -17,14 +18,14 @@ import java.util.zip.ZipFile;
  */
 public record Build(String name, Path jar) {
     public static final String CURRENT = "walrus";
-    public static final String BASELINE = "baseline";
+    private static final String BASELINE_PREFIX = "baseline-";
 
     public static Build current() {
         return new Build(CURRENT, WalrusJar.path());
     }
 
     public static boolean isBaseline(String name) {
-        return name.startsWith(BASELINE);
+        return name.startsWith(BASELINE_PREFIX);
     }
 
     /** Handles one {@code --baseline} option. */
@@ -39,11 +40,11 @@ public record Build(String name, Path jar) {
     }
 
     /** Returns the build in a checkout, or throws IllegalArgumentException if it has none. */
-    public static Build in(String checkout) {
+    private static Build in(String checkout) {
         Path dir = Path.of(checkout).toAbsolutePath().normalize();
         Build build =
                 new Build(
-                        BASELINE + "-" + dir.getFileName(), dir.resolve("node/target/walrus.jar"));
+                        BASELINE_PREFIX + dir.getFileName(), dir.resolve("node/target/walrus.jar"));
         for (Path file : List.of(build.jar(), build.launcher())) {
             if (Files.notExists(file)) {
                 throw new IllegalArgumentException(
@@ -60,18 +61,25 @@ public record Build(String name, Path jar) {
         return jar.resolveSibling("walrus");
     }
 
+    public Path checkout() {
+        return jar.resolveSibling("../..").normalize();
+    }
+
     public String version() throws IOException {
         try (var file = new JarFile(jar.toFile())) {
             return file.getManifest().getMainAttributes().getValue("Implementation-Version");
         }
     }
 
-    /** Returns a checksum of the jar and its launcher. */
+    /** Returns a checksum of the launcher and the jar's contents, without their timestamps. */
     public String checksum() throws IOException {
         var crc = new CRC32();
-        crc.update(Files.readAllBytes(jar));
+
         crc.update(Files.readAllBytes(launcher()));
-        return Long.toHexString(crc.getValue());
+        try (ZipFile zip = new ZipFile(jar.toFile())) {
+            return Long.toHexString(
+                    crc.getValue() + zip.stream().mapToLong(ZipEntry::getCrc).sum());
+        }
     }
 
     /** Returns true if the jar contains this package, which shows that it has a feature. */

@@ -3,6 +3,7 @@ package io.walrus.bench;
 import io.walrus.bench.aging.AgingBench;
 import io.walrus.bench.child.Findings;
 import io.walrus.bench.engine.Engines;
+import io.walrus.bench.headline.HeadlineBench;
 import io.walrus.bench.kafka.KafkaBench;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
@@ -53,6 +54,9 @@ public final class EngineBench {
                                         ProcessHandle.current()
                                                 .descendants()
                                                 .forEach(ProcessHandle::destroyForcibly)));
+        if (args.length > 0 && args[0].equals("headline")) {
+            System.exit(HeadlineBench.run(args, System.out, System.err));
+        }
         if (args.length > 0 && WireBench.knows(args[0])) {
             System.exit(WireBench.run(args, System.out, System.err));
         }

@@ -3,7 +3,6 @@ package io.walrus.bench;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.IntStream;
 
 /** The smallest, the middle and the largest of some numbers. */
 public record Spread(double min, double median, double max) {
@@ -26,12 +25,8 @@ public record Spread(double min, double median, double max) {
         return new Spread(sorted[0], median, sorted[sorted.length - 1]);
     }
 
-    /** Divides within each round, so that a slow minute of the machine affects both sides. */
-    public static Spread ofRatios(List<Double> ours, List<Double> theirs) {
-        return of(
-                IntStream.range(0, Math.min(ours.size(), theirs.size()))
-                        .mapToDouble(round -> ours.get(round) / theirs.get(round))
-                        .toArray());
+    public Spread inverted() {
+        return new Spread(1 / max, 1 / median, 1 / min);
     }
 
     /**

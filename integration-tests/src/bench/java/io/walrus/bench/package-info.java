@@ -10,7 +10,7 @@
  * <ul>
  *   <li>In the {@code engine} suite, each run has its own directory and JVM, with {@code -Xms1g
  *       -Xmx1g -XX:+UseG1GC}. Nodes are started by the {@code walrus} script, with its JVM options.
- *   <li>Every system gets the same {@code --warmup} period of the row's own work, which replaces a
+ *   <li>Every JVM gets the same {@code --warmup} period of the row's own work, which replaces a
  *       node's built-in warm-up. A different system starts each round.
  *   <li>Nodes use the default busy polling, so a busy node uses more CPU time than Redis.
  *   <li>A run warms up, and is then measured without a pause. It ends early after writing 2 GiB
@@ -23,8 +23,8 @@
  * </ul>
  *
  * <p>{@code --baseline DIR} adds the {@link io.walrus.bench.Build} of another checkout as a
- * competitor, to which no target applies. In the {@code client} suite, only the node comes from
- * that build. To measure another checkout's nodes instead of this one's, put {@code
+ * competitor, to which no target applies. It can be repeated. In the {@code client} suite, only the
+ * node comes from that build. To measure another checkout's nodes instead of this one's, put {@code
  * -Dwalrus.root=DIR} before the file of arguments.
  */
 package io.walrus.bench;

@@ -3,24 +3,27 @@ package io.walrus.bench.kafka;
 import static java.util.stream.Collectors.joining;
 
 import io.walrus.bench.Build;
+import io.walrus.bench.Comparison;
 import io.walrus.bench.engine.KafkaBrokerMain;
 import io.walrus.bench.machine.Machine;
+import io.walrus.bench.wire.ClassCache;
 import io.walrus.bench.wire.Peers;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.apache.commons.io.FileUtils;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -33,17 +36,27 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
 
 /** A new cluster of Walrus nodes or Kafka brokers on loopback. Closing it deletes its data. */
 final class Brokers implements AutoCloseable {
-    enum Kind {
-        WALRUS,
-        KAFKA,
-        /** Another build of Walrus. */
-        BASELINE;
+    /** Kafka, or a build of Walrus. Each has one instance. */
+    static final class Kind {
+        static final Kind WALRUS = new Kind(Build.current());
+        static final Kind KAFKA = new Kind(null);
+
+        private final @Nullable Build build;
+
+        Kind(@Nullable Build build) {
+            this.build = build;
+        }
+
+        Build build() {
+            return Objects.requireNonNull(build, "Kafka is not a build of Walrus");
+        }
 
         String label() {
-            return name().toLowerCase(Locale.ROOT);
+            return build == null ? "kafka" : build.name();
         }
     }
 
@@ -59,6 +72,7 @@ final class Brokers implements AutoCloseable {
     private final List<Process> processes = new ArrayList<>();
     private final String clusterId = Uuid.randomUuid().toString();
     private final Admin admin;
+    private final Set<KafkaRow.Workload> failedWorkloads = new HashSet<>();
     private int topicCount;
 
     /** Prepares the cluster without starting it. */
@@ -73,31 +87,24 @@ final class Brokers implements AutoCloseable {
     }
 
     /**
-     * Runs a node until the launcher has created the class archive, as it does for every new jar.
+     * Runs a workload, and returns false if a baseline has ever failed at it. An older build may
+     * lack a feature, which must not end the runs of the other systems.
      */
-    static void createClassArchive(Kind kind, KafkaOptions options)
-            throws IOException, InterruptedException {
-        try (Brokers brokers = new Brokers(kind, 1, false, options)) {
-            FileUtils.deleteDirectory(brokers.cacheDir().toFile());
-            brokers.start(true);
-            long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
-            while (!brokers.hasClassArchive()) {
-                if (System.nanoTime() - deadline > 0) {
-                    throw new IOException(
-                            "the launcher created no class archive in " + brokers.cacheDir());
-                }
-                Thread.sleep(200);
-            }
+    boolean attempt(KafkaRow.Workload workload, Comparison.Step run, PrintStream progress)
+            throws Exception {
+        if (failedWorkloads.contains(workload)) {
+            return false;
         }
-    }
-
-    private Path cacheDir() {
-        return options.dir.resolve("cache-" + kind.label()).toAbsolutePath();
-    }
-
-    private boolean hasClassArchive() throws IOException {
-        try (Stream<Path> files = Files.list(cacheDir().resolve("walrus"))) {
-            return files.anyMatch(file -> file.toString().endsWith("-node.jsa"));
+        try {
+            run.run();
+            return true;
+        } catch (IOException | ExecutionException | RuntimeException failure) {
+            if (!Build.isBaseline(kind.label())) {
+                throw failure;
+            }
+            progress.println(kind.label() + " failed, and now skips " + workload + ": " + failure);
+            failedWorkloads.add(workload);
+            return false;
         }
     }
 
@@ -107,7 +114,10 @@ final class Brokers implements AutoCloseable {
             Path data = Files.createDirectories(dir.resolve("node" + node));
             ProcessBuilder command = kind == Kind.KAFKA ? kafka(node, data) : walrus(node, data);
             command.environment()
-                    .put("XDG_CACHE_HOME", usesClassArchive ? cacheDir().toString() : "/dev/null");
+                    .putAll(
+                            usesClassArchive && kind != Kind.KAFKA
+                                    ? new ClassCache(kind.build(), options.dir).environment()
+                                    : Map.of("XDG_CACHE_HOME", "/dev/null"));
             processes.add(
                     command.redirectErrorStream(true)
                             .redirectOutput(ProcessBuilder.Redirect.appendTo(log(node).toFile()))
@@ -163,11 +173,11 @@ final class Brokers implements AutoCloseable {
     }
 
     private ProcessBuilder walrus(int node, Path data) {
-        Build build = kind == Kind.BASELINE ? options.baseline.orElseThrow() : Build.current();
+
         List<String> command =
                 new ArrayList<>(
                         List.of(
-                                build.launcher().toString(),
+                                kind.build().launcher().toString(),
                                 "node",
                                 "--node-id",
                                 Integer.toString(node + 1),

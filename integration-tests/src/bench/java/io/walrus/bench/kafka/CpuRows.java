@@ -71,10 +71,12 @@ final class CpuRows {
             progress.println("warming up");
             int first = options.warmupSeconds > 0 ? -WARM_UP_ROUNDS : 0;
             for (int round = first; round < options.rounds; round++) {
+                boolean isMeasured = round >= 0;
                 for (Workload workload : workloads) {
                     for (Brokers brokers : servers) {
 
-                        run(brokers, workload, round >= 0);
+                        brokers.attempt(
+                                workload, () -> run(brokers, workload, isMeasured), progress);
                     }
                 }
                 Collections.rotate(servers, -1);

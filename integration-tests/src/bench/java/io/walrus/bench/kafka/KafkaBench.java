@@ -8,6 +8,7 @@ import io.walrus.bench.kafka.KafkaRow.Workload;
 import io.walrus.bench.machine.LimitedLink;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
+import io.walrus.bench.wire.ClassCache;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
@@ -122,7 +123,7 @@ public final class KafkaBench {
         try {
             for (Brokers.Kind system : options.systems) {
                 if (system != Brokers.Kind.KAFKA && usesClassArchive()) {
-                    Brokers.createClassArchive(system, options);
+                    new ClassCache(system.build(), options.dir).fill();
                 }
             }
             for (int nodes : List.of(1, 3)) {
@@ -211,7 +212,7 @@ public final class KafkaBench {
                 for (Workload workload : workloads) {
                     for (Brokers brokers : clusters) {
                         memory.giveToNextRun();
-                        runWorkload(brokers, workload, true);
+                        takeTurn(brokers, workload, true);
                         memory.stop();
                     }
                 }
@@ -245,11 +246,18 @@ public final class KafkaBench {
             for (int i = 0; i < clusters.size(); i++) {
                 if (run < workloads.size() || seconds[i] < options.warmupSeconds) {
                     long start = System.nanoTime();
-                    runWorkload(clusters.get(i), workloads.get(run % workloads.size()), false);
-                    seconds[i] += secondsSince(start);
+                    boolean hasRun =
+                            takeTurn(clusters.get(i), workloads.get(run % workloads.size()), false);
+                    seconds[i] += hasRun ? secondsSince(start) : options.seconds;
                 }
             }
         }
+    }
+
+    private boolean takeTurn(Brokers brokers, Workload workload, boolean isMeasured)
+            throws Exception {
+        return brokers.attempt(
+                workload, () -> runWorkload(brokers, workload, isMeasured), progress);
     }
 
     private void runWorkload(Brokers brokers, Workload workload, boolean isMeasured)

@@ -3,11 +3,10 @@ package io.walrus.bench.kafka;
 import io.walrus.bench.Build;
 import io.walrus.bench.machine.WarmMemory;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -19,8 +18,8 @@ final class KafkaOptions {
                    link [options]    the same over a link of 1 Gbit/s, counting its bytes; needs root
               --rows a,b            only these rows; * matches any text, as in 'durable-*,*-lz4-n1-*'
               --list                print the rows and measure nothing
-              --only SYSTEM         run only walrus or only kafka, and the baseline if there is one
-              --baseline DIR        add the Walrus of this built checkout as a competitor
+              --only SYSTEM         run only walrus or only kafka, and any baselines
+              --baseline DIR        add the Walrus of this built checkout as a competitor; repeatable
               --rounds N            alternating rounds (5)
               --seconds S           approximate duration of each run (2)
               --warmup S            load on each system before its first round (60)
@@ -40,7 +39,7 @@ final class KafkaOptions {
             """;
 
     List<Brokers.Kind> systems = List.of(Brokers.Kind.WALRUS, Brokers.Kind.KAFKA);
-    Optional<Build> baseline = Optional.empty();
+    final List<Build> baselines = new ArrayList<>();
     int rounds = 5;
     double seconds = 2;
     double warmupSeconds = 60;
@@ -57,7 +56,7 @@ final class KafkaOptions {
     Path results = Path.of("target", "bench-results");
     boolean list;
     boolean check;
-    private final boolean baselineRunsAllRows;
+
     private List<String> rowPatterns = List.of("*");
 
     /** Parses the arguments that follow the name of the suite. */
@@ -83,25 +82,18 @@ final class KafkaOptions {
                 }
             }
         }
-        if (baseline.isPresent()) {
-            systems =
-                    Stream.concat(systems.stream(), Stream.of(Brokers.Kind.BASELINE))
-                            .distinct()
-                            .toList();
-        } else if (systems.contains(Brokers.Kind.BASELINE)) {
+        systems =
+                Stream.concat(systems.stream(), baselines.stream().map(Brokers.Kind::new)).toList();
+        if (systems.isEmpty()) {
             throw new IllegalArgumentException("--only baseline requires --baseline DIR");
         }
-        // Transactions, compression and compaction belong to the same release.
-        baselineRunsAllRows =
-                baseline.filter(build -> build.hasPackage("io.walrus.cli.transaction")).isPresent();
     }
 
     private void set(String name, String value) {
         switch (name) {
             case "--rows" -> rowPatterns = List.of(value.split(","));
-            case "--only" ->
-                    systems = List.of(Brokers.Kind.valueOf(value.toUpperCase(Locale.ROOT)));
-            case "--baseline" -> baseline = Optional.of(Build.in(value));
+            case "--only" -> systems = only(value);
+            case "--baseline" -> Build.addBaseline(baselines, value);
 
             case "--broker" -> brokerSettings = words(value);
             case "--rounds" -> rounds = Integer.parseInt(value);
@@ -121,11 +113,23 @@ final class KafkaOptions {
         }
     }
 
+    private static List<Brokers.Kind> only(String system) {
+        return switch (system) {
+            case "walrus" -> List.of(Brokers.Kind.WALRUS);
+            case "kafka" -> List.of(Brokers.Kind.KAFKA);
+            case "baseline" -> List.of();
+            default ->
+                    throw new IllegalArgumentException(
+                            "--only must be walrus, kafka or baseline, got " + system);
+        };
+    }
+
     /** Returns false if the system lacks a feature that the row needs. */
     boolean canRun(Brokers.Kind system, KafkaRow row) {
-        return system != Brokers.Kind.BASELINE
-                || baselineRunsAllRows
-                || !(row.measure().isTransactional() || row.measure().isOfSealedData());
+        // Transactions, compression and compaction belong to the same release.
+        return !Build.isBaseline(system.label())
+                || !(row.measure().isTransactional() || row.measure().isOfSealedData())
+                || system.build().hasPackage("io.walrus.cli.transaction");
     }
 
     /** Returns the rows that {@code --rows} selects. */

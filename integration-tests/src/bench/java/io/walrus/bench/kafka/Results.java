@@ -1,5 +1,7 @@
 package io.walrus.bench.kafka;
 
+import io.walrus.bench.Build;
+import io.walrus.bench.Samples;
 import io.walrus.bench.Spread;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,14 +14,13 @@ final class Results {
     /** The share of a limited link from which it counts as full. */
     private static final double FULL_LINK = 0.9;
 
-    private record Line(KafkaRow row, String memory) {}
+    private static final String LINK_SHARE = "link share";
 
-    private record Series(Line line, Brokers.Kind system) {}
+    private record Line(KafkaRow row, String memory) {}
 
     private final List<KafkaRow> rows;
     private final List<Brokers.Kind> others;
-    private final Map<Series, List<Double>> scores = new LinkedHashMap<>();
-    private final Map<Line, List<Double>> linkShares = new LinkedHashMap<>();
+    private final Map<Line, Samples> scores = new LinkedHashMap<>();
 
     Results(List<KafkaRow> rows, List<Brokers.Kind> systems) {
         this.rows = rows;
@@ -27,14 +28,13 @@ final class Results {
     }
 
     void add(KafkaRow row, String memory, Brokers.Kind system, double score) {
-        scores.computeIfAbsent(
-                        new Series(new Line(row, memory), system), series -> new ArrayList<>())
-                .add(score);
+        samples(new Line(row, memory)).add(row.name(), system.label(), score);
     }
 
     /** Records the share of the limited link that Walrus used in a round. */
     void addLinkShare(KafkaRow row, String memory, double share) {
-        linkShares.computeIfAbsent(new Line(row, memory), line -> new ArrayList<>()).add(share);
+        samples(new Line(row, memory))
+                .add(Samples.name(row.name(), LINK_SHARE), Build.CURRENT, share);
     }
 
     boolean reachesAllTargets() {
@@ -55,9 +55,9 @@ final class Results {
             List<String> cells =
                     new ArrayList<>(
                             List.of("`" + row.name() + "`", line.memory(), row.measure().unit));
-            cells.add(Spread.of(scores(line, Brokers.Kind.WALRUS)).text(format));
+            cells.add(samples(line).values(row.name(), Build.CURRENT).text(format));
             for (Brokers.Kind other : others) {
-                cells.add(Spread.of(scores(line, other)).text(format));
+                cells.add(samples(line).values(row.name(), other.label()).text(format));
                 cells.add(ratios(line, other).text("%.2f"));
             }
             cells.add(verdict(line));
@@ -68,8 +68,7 @@ final class Results {
 
     private List<Line> lines() {
         return scores.keySet().stream()
-                .map(Series::line)
-                .distinct()
+                .filter(line -> rows.contains(line.row()))
                 .sorted(Comparator.comparingInt(line -> rows.indexOf(line.row())))
                 .toList();
     }
@@ -99,15 +98,16 @@ final class Results {
 
     /** Filling the link with many more bytes than Kafka needs does not count. */
     private boolean fillsLink(Line line) {
-        return Spread.of(linkShares.getOrDefault(line, List.of())).median() >= FULL_LINK
+        String shares = Samples.name(line.row().name(), LINK_SHARE);
+        return samples(line).values(shares, Build.CURRENT).median() >= FULL_LINK
                 && ratios(line, Brokers.Kind.KAFKA).median() >= FULL_LINK;
     }
 
     private Spread ratios(Line line, Brokers.Kind other) {
-        return Spread.ofRatios(scores(line, Brokers.Kind.WALRUS), scores(line, other));
+        return samples(line).ratios(line.row().name(), Build.CURRENT, other.label());
     }
 
-    private List<Double> scores(Line line, Brokers.Kind system) {
-        return scores.getOrDefault(new Series(line, system), List.of());
+    private Samples samples(Line line) {
+        return scores.computeIfAbsent(line, key -> new Samples());
     }
 }

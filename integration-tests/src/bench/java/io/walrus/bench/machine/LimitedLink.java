@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.PrintStream;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,12 +59,7 @@ public final class LimitedLink {
                             + " container, it also needs CAP_SYS_ADMIN and CAP_NET_ADMIN.");
             return 1;
         }
-        List<String> java = new ArrayList<>();
-        java.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        java.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
-        java.add("-D" + INSIDE + "=true");
-        java.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
-        java.addAll(arguments);
+        List<String> java = Machine.javaCommand(INSIDE + "=true", main, arguments);
         return inNamespace(java).inheritIO().start().waitFor();
     }
 

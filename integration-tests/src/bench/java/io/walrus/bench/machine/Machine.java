@@ -25,10 +25,12 @@ public final class Machine {
         Files.createDirectories(directory);
         return String.format(
                 Locale.ROOT,
-                "Machine: %s × %d, %s of memory, %s, %s %s, Java %s (%s), %s",
+                "Machine: %s × %d, %.0f GiB of memory, %s, %s %s, Java %s (%s), %s",
                 field("/proc/cpuinfo", "model name", "unknown processor"),
                 Runtime.getRuntime().availableProcessors(),
-                field("/proc/meminfo", "MemTotal", "?"),
+                ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
+                                .getTotalMemorySize()
+                        / (double) (1 << 30),
                 Files.getFileStore(directory).type(),
                 System.getProperty("os.name"),
                 System.getProperty("os.version"),
@@ -82,6 +84,17 @@ public final class Machine {
         return Long.parseLong(
                 new String(du.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
                         .split("\\s", 2)[0]);
+    }
+
+    /** Returns the command for a JVM like this one, with one more system property. */
+    public static List<String> javaCommand(String property, Class<?> main, List<String> arguments) {
+        List<String> java = new ArrayList<>();
+        java.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        java.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
+        java.add("-D" + property);
+        java.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
+        java.addAll(arguments);
+        return java;
     }
 
     private static String field(String file, String name, String otherwise) throws IOException {

@@ -87,14 +87,14 @@ public final class WarmMemory implements AutoCloseable {
         while (held.size() < pieces) {
             held.push(Unpooled.directBuffer(PIECE_BYTES).setZero(0, PIECE_BYTES));
         }
-        long floor = freeBytes() + AHEAD_BYTES;
+        long floor = freeBytes() + Math.min(AHEAD_BYTES, (long) pieces * PIECE_BYTES / 3);
         running = true;
         giver = new Thread(() -> give(floor), "warm-memory");
         giver.setDaemon(true);
         giver.start();
     }
 
-    /** Keeps as much free as was free before, and one GiB of warm pages. */
+    /** Keeps as much free as was free before, plus a third of the warm pages, up to one GiB. */
     private void give(long floor) {
         try {
             while (running && !held.isEmpty()) {

@@ -171,17 +171,16 @@ final class AppendRuns {
         return new double[] {(System.nanoTime() - startNanos) / 1e6, 0};
     }
 
-    /** Appends that many entries. */
+    /** Appends this many entries, in the same batches as {@link #pipeline}. */
     static void fill(LogServer server, String log, int entryBytes, long count) throws IOException {
         try (LogConnection connection = server.connect()) {
             Appender appender = connection.appender(log, entryBytes);
             long sent = 0;
+            int inFlight = server.sizes().inFlight();
             for (long answered = 0; answered < count; answered += appender.acknowledged()) {
-                sent =
-                        refill(
-                                appender,
-                                sent,
-                                Math.min(count, answered + server.sizes().inFlight()));
+                if (sent - answered <= inFlight / 2) {
+                    sent = refill(appender, sent, Math.min(count, answered + inFlight));
+                }
             }
             check(connection, log, count);
         }

@@ -19,16 +19,18 @@ record HistoryRow(
     private static final int NODES = 3;
     private static final int REPLACED = NODES - 1;
 
-    void run() throws Exception {
-        results.nameSides(options.segments + " segments", 10 * options.segments + " segments");
+    private interface Measurement {
+        void run(Side side) throws Exception;
+    }
 
-        var recent = new EventTopic(cluster, "recent", options.limit).fill(1, options.segments);
-        var history = new EventTopic(cluster, "history", options.limit).tier();
-        history.fill(options.segments, 1).awaitOffloaded();
-        recent.awaitPacked();
-        measure(Side.REFERENCE);
-        history.fill(9 * options.segments, 1).awaitOffloaded();
-        measure(Side.SUBJECT);
+    /** Measures only the disk space, on nodes that are never replaced. */
+    void runDisk() throws Exception {
+        grow(recent(), this::measureDisk);
+    }
+
+    void run() throws Exception {
+        EventTopic recent = recent();
+        EventTopic history = grow(recent, this::measureReplacements);
 
         // Nothing has read this history, so no manifest or index is cached yet.
         try (var consumer = new EventConsumer(cluster, options)) {
@@ -45,13 +47,32 @@ record HistoryRow(
         }
     }
 
-    /** The sizes come last, since the nodes delete dropped replicas in the background. */
-    private void measure(Side side) throws Exception {
+    private EventTopic recent() {
+        return new EventTopic(cluster, "recent", options.limit).fill(1, options.segments);
+    }
+
+    private EventTopic grow(EventTopic recent, Measurement measurement) throws Exception {
+        results.nameSides(options.segments + " segments", 10 * options.segments + " segments");
+        var history = new EventTopic(cluster, "history", options.limit).tier();
+        history.fill(options.segments, 1).awaitOffloaded();
+        recent.awaitPacked();
+        measurement.run(Side.REFERENCE);
+        history.fill(9 * options.segments, 1).awaitOffloaded();
+        measurement.run(Side.SUBJECT);
+        return history;
+    }
+
+    private void measureReplacements(Side side) throws Exception {
         for (int round = 1; round <= options.rounds; round++) {
             results.beginRound(round);
             results.add(new Figure("replacing a node, s", 1.2), side, replacementSeconds());
         }
         results.add(new Figure("live heap, MiB", 1.2), side, cluster.liveHeapMib());
+    }
+
+    private void measureDisk(Side side) throws Exception {
+        // The nodes delete dropped replicas in the background.
+        Thread.sleep(3 * options.window.toMillis());
         results.add(new Figure("local disk, MiB", 1.2), side, diskMib());
         // The journal grows up to a fixed limit, and the Raft log until each snapshot.
         results.add(new Figure("without the journal, MiB"), side, diskMib("journal"));

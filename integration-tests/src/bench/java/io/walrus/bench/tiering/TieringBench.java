@@ -19,18 +19,18 @@ import java.util.List;
  */
 public final class TieringBench {
 
-    private static final List<String> ROWS = List.of("reads", "history", "appends");
+    private static final List<String> ROWS = List.of("reads", "history", "disk", "appends");
 
     private static final String USAGE =
             """
             usage: tiering [options]   what keeping history in an object store costs
-              --rows a,b       only these of reads, history, appends
+              --rows a,b       only these of reads, history, disk, appends
               --list           print the names of the rows
               --rounds N       rounds of each comparison (3)
               --kafka          consume with Kafka's client instead of the Java client
               --mib N          reads: the size of each topic; appends uploads an eighth of it (1024)
               --millis N       the unit of warm-ups; appends pools three windows of half this time (3000)
-              --segments N     history: the segments of 1 MiB in the shorter history; appends warms up with ten times as many (40)
+              --segments N     history, disk: the segments of 1 MiB in the shorter history; appends warms up with ten times as many (40)
               --delay N        the milliseconds that are added to each request to the store (30)
               --limit S        the longest wait for background work (120)
               --jvm 'FLAGS'    more flags for the nodes' JVMs
@@ -112,6 +112,7 @@ public final class TieringBench {
             switch (row) {
                 case "reads" -> new ReadsRow(this, cluster, store, comparison).run();
                 case "appends" -> new AppendsRow(this, cluster, store, comparison).run();
+                case "disk" -> new HistoryRow(this, cluster, store, comparison).runDisk();
                 case "history" -> new HistoryRow(this, cluster, store, comparison).run();
                 default -> throw new IllegalArgumentException("unknown row: " + row);
             }

@@ -1,5 +1,6 @@
 package io.walrus.bench.topics;
 
+import io.walrus.bench.Samples;
 import io.walrus.bench.Spread;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,18 +34,22 @@ final class Figures {
     }
 
     /** One system with one number of topics. */
-    record Run(String server, int topics) {}
+    record Run(String server, int topics) {
+        String label() {
+            return server + "-" + topics;
+        }
+    }
 
     private record Cell(Run run, Row row) {}
 
     /** The longest failover that Walrus may take, as a multiple of that with one topic. */
     private static final double FAILOVER_RATIO_MAX = 2;
 
-    private final Map<Cell, List<Double>> values = new HashMap<>();
+    private final Samples samples = new Samples();
     private final Map<Cell, List<String>> failures = new HashMap<>();
 
     void add(Run run, Row row, double value) {
-        values.computeIfAbsent(new Cell(run, row), cell -> new ArrayList<>()).add(value);
+        samples.add(row.name(), run.label(), value);
     }
 
     /** Records a round that has no value, with the text that the table shows instead. */
@@ -113,8 +118,9 @@ final class Figures {
 
     private String text(Cell cell) {
         List<String> parts = new ArrayList<>();
-        if (values.containsKey(cell)) {
-            parts.add(Spread.of(scores(cell)).text(cell.row().format));
+        Spread values = samples.values(cell.row().name(), cell.run().label());
+        if (!Double.isNaN(values.median())) {
+            parts.add(values.text(cell.row().format));
         }
         parts.addAll(failures.getOrDefault(cell, List.of()));
         return String.join("; ", parts);
@@ -131,10 +137,6 @@ final class Figures {
                                                         || cell.run().equals(reference)));
         return hasFailed
                 ? Spread.of(List.of())
-                : Spread.ofRatios(scores(new Cell(run, row)), scores(new Cell(reference, row)));
-    }
-
-    private List<Double> scores(Cell cell) {
-        return values.getOrDefault(cell, List.of());
+                : samples.ratios(row.name(), run.label(), reference.label());
     }
 }

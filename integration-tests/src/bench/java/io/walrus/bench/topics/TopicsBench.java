@@ -33,7 +33,7 @@ public final class TopicsBench {
         if (!NatsCluster.isAvailable() && servers.remove("nats")) {
             progress.println("skipping nats: install nats-server, or go to build it");
         }
-        options.baseline.ifPresent(build -> servers.add(Build.BASELINE));
+        options.baselines.forEach(build -> servers.add(build.name()));
         Files.createDirectories(options.results);
         StringBuilder report = new StringBuilder(Machine.describe(options.dir));
         report.append("\nCommand: `").append(String.join(" ", args)).append("`\n");
@@ -76,10 +76,15 @@ public final class TopicsBench {
 
     private static TopicCluster cluster(String server, String name, TopicsOptions options)
             throws Exception {
+        for (Build build : options.baselines) {
+            if (build.name().equals(server)) {
+                return new WalrusTopics(build, name, options);
+            }
+        }
         return switch (server) {
             case "nats" -> new NatsTopics(options);
             case "kafka" -> new KafkaTopics(name, options);
-            case Build.BASELINE -> new WalrusTopics(options.baseline.orElseThrow(), name, options);
+
             default -> new WalrusTopics(Build.current(), name, options);
         };
     }

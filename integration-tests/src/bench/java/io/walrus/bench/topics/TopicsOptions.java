@@ -3,9 +3,9 @@ package io.walrus.bench.topics;
 import io.walrus.bench.Build;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The command line of the {@code topics} suite. The fields do not change after parsing. */
@@ -17,7 +17,7 @@ final class TopicsOptions {
               --topics N,N      the numbers of topics (1000,10000)
               --no-references   do not add the runs with no topic and with one topic
               --servers a,b     only these of walrus, nats, kafka
-              --baseline DIR    add the Walrus of this built checkout as a competitor
+              --baseline DIR    add the Walrus of this built checkout as a competitor; repeatable
               --rounds N        alternating rounds (5)
               --failover-only   only create the topics, settle, fail over and verify
               --check           exit with 1 if a failover takes over twice as long as with one topic
@@ -38,7 +38,7 @@ final class TopicsOptions {
     boolean warmsUp = true;
     boolean isFailoverOnly;
     boolean check;
-    Optional<Build> baseline = Optional.empty();
+    final List<Build> baselines = new ArrayList<>();
     boolean usesClassArchive = true;
     Path dir = Path.of("target", "bench-data");
     Path results = Path.of("target", "bench-results");
@@ -96,7 +96,7 @@ final class TopicsOptions {
             case "--limit" -> limit = Duration.ofSeconds(number(name, value, 1));
             case "--settle" -> settle = Duration.ofSeconds(number(name, value, 0));
             case "--idle" -> idle = Duration.ofSeconds(number(name, value, 1));
-            case "--baseline" -> baseline = Optional.of(Build.in(value));
+            case "--baseline" -> Build.addBaseline(baselines, value);
             case "--dir" -> dir = Path.of(value);
             case "--results" -> results = Path.of(value);
             default -> throw new IllegalArgumentException("unknown option: " + name);

@@ -56,7 +56,7 @@ public final class ClassCache {
 
     private boolean hasArchive() throws IOException {
         try (Stream<Path> files = Files.list(Files.createDirectories(dir.resolve("walrus")))) {
-            return files.anyMatch(file -> file.toString().matches(".*-node\\.(jsa|aot)"));
+            return files.anyMatch(file -> file.toString().endsWith("-node.jsa"));
         }
     }
 }

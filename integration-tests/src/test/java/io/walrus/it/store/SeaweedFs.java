@@ -165,10 +165,6 @@ public final class SeaweedFs implements BeforeAllCallback, AfterAllCallback {
         }
     }
 
-    public long pid() {
-        return Objects.requireNonNull(process, "SeaweedFS has not been started").pid();
-    }
-
     public void kill() {
         if (process != null) {
             process.destroyForcibly().onExit().join();

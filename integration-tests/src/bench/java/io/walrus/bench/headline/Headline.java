@@ -1,0 +1,166 @@
+package io.walrus.bench.headline;
+
+import io.walrus.bench.Samples;
+import io.walrus.bench.Spread;
+import io.walrus.bench.Table;
+import io.walrus.bench.headline.Section.Column;
+import java.util.List;
+
+/**
+ * One line of the page, and one bar of the chart.
+ *
+ * @param row the name of its samples
+ * @param target the ratio to the first peer: a minimum for a rate, and otherwise a maximum
+ */
+record Headline(Part part, String row, String title, String unit, double target) {
+    static final List<Headline> ALL =
+            List.of(
+                    new Headline(
+                            Part.SERVERS_DURABLE,
+                            "pipelined-durable: entries/s",
+                            "Pipelined appends, durable",
+                            "entries/s"),
+                    new Headline(
+                            Part.SERVERS_DURABLE,
+                            "connections-durable: entries/s",
+                            "Ten connections, durable",
+                            "entries/s",
+                            2.5),
+                    new Headline(
+                            Part.SERVERS,
+                            "connections: entries/s",
+                            "Ten connections, no sync",
+                            "entries/s",
+                            2.5),
+                    new Headline(Part.SERVERS, "consuming: entries/s", "One consumer", "entries/s"),
+                    new Headline(
+                            Part.SERVERS_DURABLE,
+                            "groups: entries/s",
+                            "Ten workers, durable",
+                            "entries/s"),
+                    new Headline(
+                            Part.SERVERS_DURABLE,
+                            "one-in-flight-durable: p50",
+                            "One durable append, p50",
+                            "µs"),
+                    new Headline(
+                            Part.SERVERS_DURABLE,
+                            "one-in-flight-durable: p99",
+                            "One durable append, p99",
+                            "µs"),
+                    new Headline(
+                            Part.SERVERS, "end-to-end: p50", "Producer to consumer, p50", "µs", 1),
+                    new Headline(
+                            Part.SERVERS, "end-to-end: p99", "Producer to consumer, p99", "µs"),
+                    new Headline(
+                            Part.START,
+                            "first-million: done",
+                            "Startup and a million durable entries",
+                            "ms",
+                            0.35),
+                    new Headline(
+                            Part.KAFKA_DURABLE,
+                            "durable-none-n1-p12",
+                            "Kafka producer, durable",
+                            "records/s"),
+                    new Headline(
+                            Part.KAFKA_CONSUME,
+                            "consume-none-n1-p12",
+                            "Kafka consumer",
+                            "records/s"),
+                    new Headline(
+                            Part.KAFKA_CPU,
+                            "cpu-produce-none",
+                            "Server CPU to produce",
+                            "ms/GB",
+                            0.6),
+                    new Headline(
+                            Part.KAFKA_CPU,
+                            "cpu-produce-lz4",
+                            "Server CPU to produce, lz4",
+                            "ms/GB",
+                            0.8),
+                    new Headline(
+                            Part.KAFKA_CPU,
+                            "cpu-consume-none",
+                            "Server CPU to consume",
+                            "ms/GB",
+                            1),
+                    new Headline(
+                            Part.KAFKA_CPU,
+                            "cpu-consume-lz4",
+                            "Server CPU to consume, lz4",
+                            "ms/GB",
+                            1),
+                    new Headline(
+                            Part.REPLICAS,
+                            "replicated-durable",
+                            "Three replicas, durable",
+                            "entries/s"),
+                    new Headline(Part.FAILOVER, "RESUMED", "Failover of 2,000 topics", "s", 3),
+                    new Headline(
+                            Part.ENGINE_APPEND,
+                            "no-sync: rate",
+                            "Embedded appends, no sync",
+                            "entries/s"),
+                    new Headline(
+                            Part.ENGINE_READ, "read-back: rate", "Embedded scan", "entries/s"));
+
+    Headline(Part part, String row, String title, String unit) {
+        this(part, row, title, unit, Double.NaN);
+    }
+
+    Section section() {
+        return switch (part) {
+            case SERVERS, SERVERS_DURABLE, START -> Section.SERVERS;
+            case KAFKA_DURABLE, KAFKA_CONSUME, KAFKA_CPU -> Section.KAFKA;
+            case REPLICAS -> Section.REPLICAS;
+            case FAILOVER -> Section.FAILOVER;
+            case ENGINE_APPEND, ENGINE_READ -> Section.ENGINE;
+        };
+    }
+
+    Column firstPeer() {
+        return section().peers.get(0);
+    }
+
+    String median(Samples samples, Column column) {
+        return Table.number(samples.values(row, column.system()).median());
+    }
+
+    Spread ratios(Samples samples, String system) {
+        return samples.ratios(row, section().ours.system(), system);
+    }
+
+    boolean isMeasured(Samples samples) {
+        return ratios(samples, firstPeer().system()).min() > 0;
+    }
+
+    int rounds(Samples samples) {
+        return samples.count(row, section().ours.system());
+    }
+
+    String verdict(Samples samples) {
+        if (Double.isNaN(target) || !isMeasured(samples)) {
+            return "";
+        }
+        double ratio = ratios(samples, firstPeer().system()).median();
+        boolean isMet = isRate() ? ratio >= target : ratio <= target;
+        return (isRate() ? "at least " : "at most ") + target + (isMet ? ": met" : ": MISSED");
+    }
+
+    /** Compares Walrus with the best peer. */
+    Chart.Bar bar(Samples samples) {
+        List<String> systems = section().peers.stream().map(Column::system).toList();
+        String best = samples.best(row, systems, !isRate()).orElseThrow();
+        Spread ratios = ratios(samples, best);
+        return new Chart.Bar(
+                title,
+                section().peers.get(systems.indexOf(best)).title(),
+                isRate() ? ratios : ratios.inverted());
+    }
+
+    private boolean isRate() {
+        return unit.endsWith("/s");
+    }
+}
