@@ -63,31 +63,19 @@ record Headline(Part part, String row, String title, String unit, double target)
                             "durable-none-n1-p12",
                             "Kafka producer, durable",
                             "records/s"),
+                    new Headline(Part.KAFKA, "consume-none-n1-p12", "Kafka consumer", "records/s"),
                     new Headline(
-                            Part.KAFKA_CONSUME,
-                            "consume-none-n1-p12",
-                            "Kafka consumer",
-                            "records/s"),
+                            Part.KAFKA, "cpu-produce-none", "Server CPU to produce", "ms/GB", 0.6),
                     new Headline(
-                            Part.KAFKA_CPU,
-                            "cpu-produce-none",
-                            "Server CPU to produce",
-                            "ms/GB",
-                            0.6),
-                    new Headline(
-                            Part.KAFKA_CPU,
+                            Part.KAFKA,
                             "cpu-produce-lz4",
                             "Server CPU to produce, lz4",
                             "ms/GB",
                             0.8),
                     new Headline(
-                            Part.KAFKA_CPU,
-                            "cpu-consume-none",
-                            "Server CPU to consume",
-                            "ms/GB",
-                            1),
+                            Part.KAFKA, "cpu-consume-none", "Server CPU to consume", "ms/GB", 1),
                     new Headline(
-                            Part.KAFKA_CPU,
+                            Part.KAFKA,
                             "cpu-consume-lz4",
                             "Server CPU to consume, lz4",
                             "ms/GB",
@@ -113,7 +101,7 @@ record Headline(Part part, String row, String title, String unit, double target)
     Section section() {
         return switch (part) {
             case SERVERS, SERVERS_DURABLE, START -> Section.SERVERS;
-            case KAFKA_DURABLE, KAFKA_CONSUME, KAFKA_CPU -> Section.KAFKA;
+            case KAFKA_DURABLE, KAFKA -> Section.KAFKA;
             case REPLICAS -> Section.REPLICAS;
             case FAILOVER -> Section.FAILOVER;
             case ENGINE_APPEND, ENGINE_READ -> Section.ENGINE;

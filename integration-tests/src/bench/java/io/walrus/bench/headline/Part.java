@@ -25,11 +25,12 @@ enum Part {
             "kafka --rows durable-none-n1-p12",
             "--rounds 5 --seconds 1 --warmup 30 --warm-gib 1",
             4),
-    KAFKA_CONSUME(
-            "kafka --rows consume-none-n1-p12",
-            "--rounds 5 --seconds 1 --warmup 30 --warm-gib 1",
-            4),
-    KAFKA_CPU("kafka --rows cpu-*", "--rounds 3", 5, Tool.KCAT),
+    /** The CPU rows run first, and are part of the consumer's warm-up. */
+    KAFKA(
+            "kafka --rows cpu-*,consume-none-n1-p12",
+            "--rounds 3 --seconds 1 --warmup 15 --mib-max 256",
+            6,
+            Tool.KCAT),
     REPLICAS(
             "cluster --rows replicated-durable --first 2",
             "--rounds 5 --seconds 1.5 --warmup 30 --warm-gib 1",

@@ -57,24 +57,18 @@ final class CpuRows {
         this.log = options.results.resolve("kcat.log");
     }
 
-    /** Starts new servers, which take turns in each round. */
-    void measure() throws Exception {
-        List<Brokers> servers = new ArrayList<>();
+    /** The servers must be new. They take turns in each round. */
+    void measure(List<Brokers> clusters) throws Exception {
+        List<Brokers> servers = new ArrayList<>(clusters);
         try {
             writeEvents();
             holdWarmPages();
-            for (Brokers.Kind system : options.systems) {
-                var brokers = new Brokers(system, 1, false, options);
-                servers.add(brokers);
-                brokers.start(false);
-            }
             progress.println("warming up");
             int first = options.warmupSeconds > 0 ? -WARM_UP_ROUNDS : 0;
             for (int round = first; round < options.rounds; round++) {
                 boolean isMeasured = round >= 0;
                 for (Workload workload : workloads) {
                     for (Brokers brokers : servers) {
-
                         brokers.attempt(
                                 workload, () -> run(brokers, workload, isMeasured), progress);
                     }
@@ -82,9 +76,6 @@ final class CpuRows {
                 Collections.rotate(servers, -1);
             }
         } finally {
-            for (Brokers brokers : servers) {
-                brokers.close();
-            }
             warmPages.release();
             Files.deleteIfExists(events);
             Files.deleteIfExists(output);

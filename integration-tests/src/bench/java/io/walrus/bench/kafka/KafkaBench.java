@@ -137,7 +137,6 @@ public final class KafkaBench {
                     }
                 }
             }
-            measureCpuTime();
             List<KafkaRow> sealed =
                     rows.stream().filter(row -> row.measure().isOfSealedData()).toList();
             if (!sealed.isEmpty()) {
@@ -163,11 +162,10 @@ public final class KafkaBench {
                                         || measure == Measure.MEMORY_ANONYMOUS);
     }
 
-    private void measureCpuTime() throws Exception {
-        List<Workload> workloads = workloads(row -> row.measure().isCpuTime());
+    private void measureCpuTime(List<Brokers> clusters, List<Workload> workloads) throws Exception {
         if (!workloads.isEmpty()) {
             memoryName = CpuRows.MEMORY;
-            new CpuRows(options, workloads, this::report, progress).measure();
+            new CpuRows(options, workloads, this::report, progress).measure(clusters);
             memoryName = WarmMemory.COLD;
         }
     }
@@ -177,21 +175,29 @@ public final class KafkaBench {
         List<Workload> workloads =
                 workloads(
                         row ->
-                                row.measure().sharesWarmServers()
+                                row.measure().hasTimedWarmUp()
                                         && row.workload().nodes() == nodes
                                         && row.workload().isDurable() == isDurable);
-        if (workloads.isEmpty()) {
+        List<Workload> cpuWorkloads =
+                workloads(row -> row.measure().isCpuTime() && nodes == 1 && !isDurable);
+        if (workloads.isEmpty() && cpuWorkloads.isEmpty()) {
             return;
         }
         List<Brokers> clusters = new ArrayList<>();
         try {
             for (Brokers.Kind system : options.systems) {
-                if (workloads.stream().allMatch(workload -> measures(system, workload).isEmpty())) {
+                if (cpuWorkloads.isEmpty()
+                        && workloads.stream()
+                                .allMatch(workload -> measures(system, workload).isEmpty())) {
                     continue;
                 }
                 Brokers brokers = new Brokers(system, nodes, isDurable, options);
                 clusters.add(brokers);
                 brokers.start(usesClassArchive());
+            }
+            measureCpuTime(clusters, cpuWorkloads);
+            if (workloads.isEmpty()) {
+                return;
             }
             warmUp(clusters, workloads);
             for (int gib : options.warmGib) {
@@ -228,7 +234,7 @@ public final class KafkaBench {
         return rows.stream()
                 .filter(row -> row.workload().equals(workload) && options.canRun(system, row))
                 .map(KafkaRow::measure)
-                .filter(Measure::sharesWarmServers)
+                .filter(Measure::hasTimedWarmUp)
                 .toList();
     }
 

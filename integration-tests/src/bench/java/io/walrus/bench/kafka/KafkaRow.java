@@ -78,7 +78,7 @@ record KafkaRow(Measure measure, Workload workload) {
             return unit.equals(CPU_UNIT);
         }
 
-        boolean sharesWarmServers() {
+        boolean hasTimedWarmUp() {
             return !needsNewServers() && !isOfSealedData() && !isCpuTime();
         }
 
