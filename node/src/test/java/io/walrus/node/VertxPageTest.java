@@ -41,9 +41,12 @@ class VertxPageTest {
     private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));
     private static final List<String> PAGES =
             List.of(
+                    "setup.md",
                     "vertx.md",
                     "java-client.md",
+                    "typed-topics.md",
                     "workers.md",
+                    "transactions.md",
                     "event-bus.md",
                     "tracing.md",
                     "event-sourcing.md");
@@ -66,6 +69,13 @@ class VertxPageTest {
                     %s
                 }
             }
+            """;
+
+    /** Precedes a fragment that does not connect to the node itself. */
+    private static final String CLIENT =
+            """
+            WalrusClient client = WalrusClient.create(
+                    vertx, new WalrusClientOptions().setAddresses("127.0.0.1:8080"));
             """;
 
     /** Hides java.lang.System, so that a program prints to the test and uses the test's Vert.x. */
@@ -206,9 +216,10 @@ class VertxPageTest {
 
     /** Changes the ports, so that the program uses no port of another process. */
     private static String programOf(String block) {
-        String program = CLASS.matcher(block).find() ? block : TEMPLATE.formatted(block);
-        if (!program.contains(ADDRESS)) {
-            assertThat(program)
+        String fragment = block.contains(ADDRESS) ? block : CLIENT + block;
+        String program = CLASS.matcher(block).find() ? block : TEMPLATE.formatted(fragment);
+        if (!block.contains(ADDRESS)) {
+            assertThat(block)
                     .as("a client must name " + ADDRESS)
                     .doesNotContain("WalrusClientOptions", "BridgeVerticle");
         }

@@ -41,7 +41,7 @@ class EmbeddedLogPageTest {
             assertThat(wal.readAt("events", 0, 1024))
                     .extracting(entry -> new String(entry.bytes(), UTF_8))
                     .containsExactly("hello", "hello");
-            assertThat(wal.readNext("events", false)).isEmpty();
+            assertThat(wal.cursor("events", "printer")).hasValue(2);
         }
     }
 
