@@ -597,8 +597,8 @@ public interface WalrusClient {
      * topic is normally {@linkplain TopicOptions#setCompacted compacted}, but need not be.
      *
      * @return a future that completes once the view reflects every append that was acknowledged
-     *     before this call, up to the oldest open transaction of each partition. Transient failures
-     *     are retried for a minute.
+     *     before this call, as after {@link TableView#catchUp}. Transient failures are retried for
+     *     a minute.
      */
     default Future<TableView> table(String topic, TableViewOptions options) {
         throw new UnsupportedOperationException("this client does not support table views");

@@ -584,6 +584,9 @@ public final class Wal implements Closeable {
      * earlier entries waits for the disk. The log uses up to 48 MiB more direct memory and disk
      * space. This has no effect unless the policy is {@link FsyncPolicy#each()}. If the file system
      * has no direct I/O, the writes go through the page cache.
+     *
+     * <p>With less than 768 MiB of heap or a nearly full disk, some or all files are written as
+     * usual. Nodes do not use direct I/O, because they read recent entries on event loops.
      */
     public void useDirectIo() {
         engine.useDirectIo();

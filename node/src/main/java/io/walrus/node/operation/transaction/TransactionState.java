@@ -197,6 +197,9 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
      * Keeps only the decisions of a state that may lack its latest changes. An open transaction may
      * lack participants, and the holder of an id may have been fenced.
      *
+     * <p>A lost decision is not rebuilt from its markers. Partitions keep no index of their
+     * commits, and the participants may be unknown too, so every partition would have to be read.
+     *
      * @return the open transactions, which are now aborting
      */
     List<Unfinished> keepOnlyDecisions() {
