@@ -13,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  * no reply. All waiting work shares one probe at a time, so the cost of an outage does not depend
  * on the number of segments.
  *
- * <p>When the node answers again, repeated requests resume at once, because seals and recoveries
- * wait for them. The senders of open segments resume gradually, because each reads the log.
+ * <p>When the node answers again, repeated requests resume at once, because seals, recoveries and
+ * shared cursors wait for them. The senders of open segments resume gradually, because each reads
+ * the log.
  *
  * <p>Thread-safe. The lock guards the waiting work and the probe, and is not held while any runs.
  */
@@ -59,6 +61,16 @@ final class OutageQueue {
             this.attempt = attempt;
             this.isOver = isOver;
             this.failed = failed;
+        }
+    }
+
+    /** Has no stack trace, because each move of a shared cursor causes one during an outage. */
+    private static final class UnneededException extends CancellationException {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public synchronized Throwable fillInStackTrace() {
+            return this;
         }
     }
 
@@ -149,7 +161,7 @@ final class OutageQueue {
 
     private void start(Call<?> call) {
         if (call.isOver.getAsBoolean()) {
-            call.result.cancel(false);
+            call.result.completeExceptionally(new UnneededException());
             return;
         }
         Throwable failure = silence;
@@ -162,7 +174,7 @@ final class OutageQueue {
 
     /** If nothing has been waiting for the node, it may have returned unnoticed. */
     private synchronized boolean joinWaiting(Call<?> call) {
-        if (!isProbing && calls.isEmpty()) {
+        if (!isProbing && !hasWaiting()) {
             return false;
         }
         hold(call);
@@ -219,7 +231,7 @@ final class OutageQueue {
     private void cancelUnneeded() {
         for (Call<?> call : waitingCalls()) {
             if (call.isOver.getAsBoolean() && remove(call)) {
-                call.result.cancel(false);
+                call.result.completeExceptionally(new UnneededException());
             }
         }
     }

@@ -17,7 +17,6 @@ import io.walrus.node.segment.replica.ReplicaRequests.Chunk;
 import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
-import io.walrus.node.task.Failures;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
@@ -98,7 +97,8 @@ final class ReplicaLinks {
         };
     }
 
-    CompletionStage<?> storeCursor(int node, StoredSegment segment, long epoch, CursorPosition to) {
+    CompletionStage<Reply> storeCursor(
+            int node, StoredSegment segment, long epoch, CursorPosition to) {
         var request =
                 new Command.StoreCursor(
                         segment.topic().name(), segment.number(), epoch, to.segment(), to.offset());
@@ -112,7 +112,7 @@ final class ReplicaLinks {
     CompletionStage<Reply> replicate(int node, Command.OnTopic command) {
         AtomicInteger count = outageQueue(node).writesInFlight;
         count.incrementAndGet();
-        return to(node, command, ordered).whenComplete((value, failure) -> count.decrementAndGet());
+        return to(node, command, ordered, count::decrementAndGet);
     }
 
     /**
@@ -121,7 +121,7 @@ final class ReplicaLinks {
      */
     private CompletionStage<Reply> ask(int node, StoredSegment segment, Command.OnTopic command) {
         var pinned = new PinnedCommand(segment.topic().id(), 0, command);
-        return unlessRefused(node, to(node, pinned, unordered));
+        return unlessRefused(node, to(node, pinned, unordered, () -> {}));
     }
 
     /** Runs a request on this node, and fails like {@link #ask}. */
@@ -206,7 +206,7 @@ final class ReplicaLinks {
         return ask(node, segment, new Command.Raw(segment.topic().name(), segment.number(), 0, 1));
     }
 
-    /** Turns an error, or a missing reply, into a {@link RefusedException} that names the node. */
+    /** Turns an error into a {@link RefusedException} that names the node. */
     private static CompletionStage<Reply> unlessRefused(int node, CompletionStage<Reply> answer) {
         var result = new CompletableFuture<Reply>();
         Stages.onComplete(
@@ -218,7 +218,7 @@ final class ReplicaLinks {
                         result.complete(reply);
                     }
                 },
-                failure -> result.completeExceptionally(new NoReplyException(node, failure)));
+                result::completeExceptionally);
         return result;
     }
 
@@ -239,7 +239,12 @@ final class ReplicaLinks {
                 || failure.getCause() instanceof NoReplyException;
     }
 
-    private CompletionStage<Reply> to(int node, Command.OnTopic command, Sender sender) {
+    /**
+     * A lost connection fails thousands of requests at once. A dependent stage would wrap each
+     * failure, which takes a stack trace and has the client reword its message.
+     */
+    private CompletionStage<Reply> to(
+            int node, Command.OnTopic command, Sender sender, Runnable whenEnded) {
         Optional<NodeMetadata> member = metadata.view().node(node);
         CompletionStage<Reply> sent =
                 member.isPresent()
@@ -247,17 +252,21 @@ final class ReplicaLinks {
                         : CompletableFuture.failedStage(
                                 new IllegalStateException(
                                         "the node is not a member of the cluster"));
-        return sent.whenComplete((reply, failure) -> note(node, failure));
-    }
-
-    private void note(int node, Throwable failure) {
-        if (failure == null) {
-            outageQueue(node).answered();
-        } else {
-            Throwable cause = Failures.causeOf(failure);
-            outageQueue(node)
-                    .unanswered(new NoReplyException(node, cause), PeerLinks.messageOf(cause));
-        }
+        var result = new CompletableFuture<Reply>();
+        Stages.onComplete(
+                sent,
+                (reply, failure) -> {
+                    whenEnded.run();
+                    if (failure == null) {
+                        outageQueue(node).answered();
+                        result.complete(reply);
+                    } else {
+                        var silence = new NoReplyException(node, failure);
+                        outageQueue(node).unanswered(silence, PeerLinks.messageOf(failure));
+                        result.completeExceptionally(silence);
+                    }
+                });
+        return result;
     }
 
     /**
@@ -304,7 +313,7 @@ final class ReplicaLinks {
         NoReplyException(int node, Throwable cause) {
             super(
                     Reason.PEER_UNAVAILABLE,
-                    "node %d did not answer: %s".formatted(node, PeerLinks.messageOf(cause)));
+                    "node " + node + " did not answer: " + PeerLinks.messageOf(cause));
         }
     }
 }

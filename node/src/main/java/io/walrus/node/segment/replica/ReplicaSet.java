@@ -11,10 +11,12 @@ import io.walrus.node.storage.write.DurableQuorum;
 import io.walrus.node.storage.write.ReplicaFeed;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.MemoryBudget;
-import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
+import io.walrus.protocol.Reply;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -31,7 +34,7 @@ import java.util.stream.Collectors;
  */
 final class ReplicaSet implements ReplicaFeed {
 
-    private static final long CURSOR_RETRY_MILLIS = 50;
+    private record Move(CursorPosition place, long sentNanos, AnswerCount answers) {}
 
     private final StoredSegment segment;
     private final SegmentMetadata known;
@@ -39,11 +42,10 @@ final class ReplicaSet implements ReplicaFeed {
     private final ReplicaLinks links;
     private final Map<Replica, ReplicaSender> senders = new LinkedHashMap<>();
     private final Scheduler clock;
-    private final Retry cursorRetry;
     private final Map<Replica, FailureLog> cursorFailures = new HashMap<>();
 
-    /** Since when each replica has left a cursor position unconfirmed. */
-    private final Map<Replica, Long> cursorSentNanos = new ConcurrentHashMap<>();
+    /** The latest move of the cursor, for each replica that has not confirmed it. */
+    private final Map<Replica, Move> unconfirmed = new ConcurrentHashMap<>();
 
     private volatile boolean isClosed;
 
@@ -63,7 +65,6 @@ final class ReplicaSet implements ReplicaFeed {
         this.quorum = quorum;
         this.links = links;
         this.clock = links.scheduler();
-        this.cursorRetry = Retry.every(clock, CURSOR_RETRY_MILLIS);
         for (Replica replica : known.copies()) {
             if (replica.node() != self) {
                 senders.put(
@@ -105,39 +106,46 @@ final class ReplicaSet implements ReplicaFeed {
      */
     CompletionStage<Void> moveCursor(CursorPosition place) {
         var done = new CompletableFuture<Void>();
-        var answers = new AnswerCount(known.ackQuorum() - 1, done);
+        var move = new Move(place, clock.nanoTime(), new AnswerCount(known.ackQuorum() - 1, done));
         for (Replica replica : senders.keySet()) {
-            sendCursor(replica, place, answers);
+            sendCursor(replica, move);
         }
         return done;
     }
 
-    private void sendCursor(Replica replica, CursorPosition place, AnswerCount answers) {
-
+    /** A node that is down costs no request and no timer per move. */
+    private void sendCursor(Replica replica, Move move) {
         FailureLog log = cursorFailures.get(replica);
-        cursorSentNanos.putIfAbsent(replica, clock.nanoTime());
-        cursorRetry
-                .run(
-                        () -> links.storeCursor(replica.node(), segment, known.epoch(), place),
-                        () -> answers.isDone() || isClosed,
-                        failure -> ReplicaLinks.refusalIn(failure).ifPresent(log::failed))
-                .whenComplete(
-                        (stored, abandoned) -> {
-                            cursorSentNanos.remove(replica);
-                            if (abandoned == null) {
-                                log.succeeded();
-                                answers.add();
-                            } else if (!answers.isDone()) {
-                                answers.fail(
-                                        Reason.NOT_LEADER.refusal(
-                                                "this node no longer leads " + segment));
-                            }
-                        });
+        AnswerCount answers = move.answers();
+        unconfirmed.put(replica, move);
+        Supplier<CompletionStage<Reply>> attempt =
+                () -> links.storeCursor(replica.node(), segment, known.epoch(), move.place());
+        Stages.onComplete(
+                links.outageQueue(replica.node())
+                        .repeat(
+                                attempt,
+                                () -> answers.isDone() || isClosed,
+                                failure -> ReplicaLinks.refusalIn(failure).ifPresent(log::failed)),
+                (stored, abandoned) -> {
+                    unconfirmed.remove(replica, move);
+                    if (abandoned == null) {
+                        log.succeeded();
+                        answers.add();
+                    } else if (!answers.isDone()) {
+                        answers.fail(
+                                Reason.NOT_LEADER.refusal("this node no longer leads " + segment));
+                    }
+                });
     }
 
     /** The longest time for which so many replicas have confirmed nothing that no ack can come. */
     long stalledNanos() {
-        long[] silent = senders.keySet().stream().mapToLong(this::silentNanos).sorted().toArray();
+        long[] silent = new long[senders.size()];
+        int at = 0;
+        for (Replica replica : senders.keySet()) {
+            silent[at++] = silentNanos(replica);
+        }
+        Arrays.sort(silent);
         return silent[known.ackQuorum() - 2];
     }
 
@@ -150,9 +158,10 @@ final class ReplicaSet implements ReplicaFeed {
     }
 
     private long silentNanos(Replica replica) {
-        Long sent = cursorSentNanos.get(replica);
+        Move move = unconfirmed.get(replica);
         return Math.max(
-                senders.get(replica).silentNanos(), sent == null ? 0 : clock.nanoTime() - sent);
+                senders.get(replica).silentNanos(),
+                move == null ? 0 : clock.nanoTime() - move.sentNanos());
     }
 
     SegmentMetadata known() {

@@ -3,6 +3,7 @@ package io.walrus.node.segment.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -12,7 +13,9 @@ import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.write.DurableQuorum;
 import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.Throttle;
 import io.walrus.protocol.BulkFormat;
@@ -149,6 +152,63 @@ final class ManySegmentsTest {
         scheduler.advance(100);
         assertThat(replies).allMatch(reply -> Reply.ok().equals(reply.getNow(null)));
         assertThat(scheduler.isIdle()).isTrue();
+    }
+
+    @Test
+    void cursorsThatWaitForASilentNodeShareOneProbe() {
+        ReplicaSet followers = followersOn(List.of(1, 2));
+        links.replicate(2, new Command.StoreCursor("t0", 1, 1, 1, 1));
+        failAll();
+        links.outageQueue(2).await(new StoredTopic("open", 1).segment(1), () -> {});
+
+        List<CompletableFuture<Void>> moves =
+                IntStream.range(0, 100)
+                        .mapToObj(
+                                offset ->
+                                        followers
+                                                .moveCursor(new CursorPosition(1, offset))
+                                                .toCompletableFuture())
+                        .toList();
+
+        assertThat(sent).isEmpty();
+        for (int round = 0; round < 10; round++) {
+            failAll();
+            scheduler.advance(200);
+            assertThat(sent).hasSize(1);
+        }
+        assertThat(moves).noneMatch(CompletableFuture::isDone);
+        while (!sent.isEmpty()) {
+            sent.remove(0).reply().complete(Reply.ok());
+            scheduler.advance(10);
+        }
+        assertThat(moves).allSatisfy(move -> assertThat(move).isCompleted());
+    }
+
+    @Test
+    void endOfAnEarlierCursorMoveDoesNotHideAStall() {
+        ReplicaSet followers = followersOn(List.of(1, 2, 3));
+        followers.moveCursor(new CursorPosition(1, 1));
+        sent.remove(0).reply().complete(Reply.ok());
+        failAll();
+
+        followers.moveCursor(new CursorPosition(1, 2));
+        scheduler.advance(200);
+
+        assertThat(followers.stalledNanos()).isPositive();
+    }
+
+    @SuppressWarnings("NullAway") // Nothing is written, so no follower is fed from the log.
+    private ReplicaSet followersOn(List<Integer> nodes) {
+        metadata.apply(new MetadataCommand.CreateTopic("t0", new Placement(1, nodes)));
+        TopicMetadata topic = metadata.view().topic("t0").orElseThrow();
+        return new ReplicaSet(
+                1,
+                StoredSegment.of(topic, 1),
+                topic.lastSegment(),
+                DurableQuorum.of(1, nodes, 2),
+                null,
+                links,
+                new MemoryBudget(1 << 20));
     }
 
     @Test
