@@ -2,6 +2,7 @@ package io.walrus.metadata;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -472,8 +473,13 @@ public record SegmentMetadata(
      * segment is sealed, each of them has all its entries.
      */
     public List<Integer> holders(ClusterMetadata view) {
-        return (isReplicated() ? replicas : List.of(leaderNode))
-                .stream().filter(node -> isHeldBy(node, view)).toList();
+        var found = new ArrayList<Integer>(replicas.size());
+        for (Integer node : isReplicated() ? replicas : List.of(leaderNode)) {
+            if (isHeldBy(node, view)) {
+                found.add(node);
+            }
+        }
+        return Collections.unmodifiableList(found);
     }
 
     /** Returns those of the {@linkplain #holders holders} that are among the given live nodes. */

@@ -15,6 +15,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.Stages;
 import io.walrus.node.task.Stalls;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,10 +99,7 @@ final class RecoveryRun {
     void tick(long millis) {
         ageMillis.addAndGet(millis);
         if (!enough.isDone()) {
-            if (isSufficient(answers())) {
-                sufficientMillis.addAndGet(millis);
-            }
-            proceedIfEnough();
+            proceedIfEnough(millis);
         }
     }
 
@@ -109,13 +107,20 @@ final class RecoveryRun {
         return ageMillis.get();
     }
 
-    private void proceedIfEnough() {
-        List<SegmentRecovery.Answer> told = answers();
-        if (told.size() == segment.replicas().size()
-                || isOver()
-                || (isSufficient(told) ? !awaitsReplica(told) : ageMillis() >= MILLIS_MAX)) {
+    private void proceedIfEnough(long passedMillis) {
+        if (isOver() || hasWaitedEnough(answers(), passedMillis)) {
             enough.complete(null);
         }
+    }
+
+    private boolean hasWaitedEnough(List<SegmentRecovery.Answer> told, long passedMillis) {
+        if (told.size() == segment.replicas().size()) {
+            return true;
+        }
+        List<Integer> holders = segment.holders(metadata.view());
+        return SegmentRecovery.isSufficient(segment, holders, told)
+                ? !awaitsReplica(holders, told, sufficientMillis.addAndGet(passedMillis))
+                : ageMillis() >= MILLIS_MAX;
     }
 
     private boolean isOver() {
@@ -124,19 +129,20 @@ final class RecoveryRun {
 
     private void fence(Replica replica) {
 
-        links.outageQueue(replica.node())
-                .repeat(
-                        () -> links.fence(replica, stored, segment.epoch()),
-                        () -> isOver() || !replica.isIn(metadata.view()),
-                        failure -> ReplicaLinks.refusalIn(failure).ifPresent(work::failed))
-                .thenAccept(this::add);
+        Stages.onSuccess(
+                links.outageQueue(replica.node())
+                        .repeat(
+                                () -> links.fence(replica, stored, segment.epoch()),
+                                () -> isOver() || !replica.isIn(metadata.view()),
+                                failure -> ReplicaLinks.refusalIn(failure).ifPresent(work::failed)),
+                this::add);
     }
 
     private void add(SegmentRecovery.Answer answer) {
         synchronized (this) {
             answers.add(answer);
         }
-        proceedIfEnough();
+        proceedIfEnough(0);
     }
 
     private synchronized List<SegmentRecovery.Answer> answers() {
@@ -149,11 +155,11 @@ final class RecoveryRun {
                 && SegmentRecovery.isSufficient(segment, segment.holders(view), told);
     }
 
-    private boolean awaitsReplica(List<SegmentRecovery.Answer> told) {
+    private boolean awaitsReplica(
+            List<Integer> holders, List<SegmentRecovery.Answer> told, long waitedMillis) {
         List<Integer> answered = nodesOf(told);
         Set<Integer> live = liveNodes.get();
-        long waitedMillis = sufficientMillis.get();
-        return segment.holders(metadata.view()).stream()
+        return holders.stream()
                 .filter(node -> !answered.contains(node))
                 .anyMatch(
                         node ->

@@ -128,8 +128,18 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
         boolean wasDamaged = store.replicas().isDamaged(held);
         return store.writers()
                 .fence(held)
-                .thenCompose(count -> store.replicas().sync().thenApply(synced -> count))
+                .thenCompose(this::whenDurable)
                 .thenCompose(count -> fenced(held, count, isSealed, wasDamaged));
+    }
+
+    /**
+     * A log that syncs each append counts only durable entries, and a sync would write the files of
+     * all other topics. A faulty log must still show that it can sync, since it will have to seal.
+     */
+    private CompletionStage<Long> whenDurable(long count) {
+        return store.syncsEachAppend() && store.writeFault().isEmpty()
+                ? CompletableFuture.completedStage(count)
+                : store.replicas().sync().thenApply(synced -> count);
     }
 
     private CompletionStage<SegmentRecovery.Answer> fenced(

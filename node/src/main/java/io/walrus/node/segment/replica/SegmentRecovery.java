@@ -91,6 +91,9 @@ public record SegmentRecovery(long count, Replica source, CursorPosition cursor)
      */
     static boolean isSufficient(
             SegmentMetadata segment, Collection<Integer> holders, Collection<Answer> answers) {
+        if (answers.size() < Math.min(segment.answersNeeded(), holders.size())) {
+            return false;
+        }
         return witnesses(answers).size() >= segment.answersNeeded()
                 || !answers.isEmpty()
                         && answers.stream()

@@ -41,8 +41,13 @@ public record StoredSegment(StoredTopic topic, int number, long generation) {
 
     /** Empty unless the view has this generation of the segment, in this life of the topic. */
     public Optional<SegmentMetadata> knownIn(ClusterMetadata view) {
-        return topic.isIn(view)
-                ? view.segment(id()).filter(known -> known.generation() == generation)
+        TopicMetadata known = view.topics().get(topic.name());
+        if (known == null || known.id() != topic.id()) {
+            return Optional.empty();
+        }
+        Optional<SegmentMetadata> found = known.segment(number);
+        return found.isPresent() && found.get().generation() == generation
+                ? found
                 : Optional.empty();
     }
 

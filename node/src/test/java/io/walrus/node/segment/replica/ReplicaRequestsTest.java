@@ -122,6 +122,18 @@ final class ReplicaRequestsTest {
     }
 
     @Test
+    void fenceSyncsALogThatDoesNotSyncEachAppend() {
+        have("a");
+        long before = open.store().stats().syncs();
+
+        fence();
+        finishNewestFirst();
+
+        assertThat(fenced().getLong("count")).isOne();
+        assertThat(open.store().stats().syncs()).isGreaterThan(before);
+    }
+
+    @Test
     void segmentWithoutEntriesGetsNoStreamAndStaysFenced() {
         fence();
         finishNewestFirst();
