@@ -10,20 +10,20 @@ import java.util.Locale;
 enum Part {
     SERVERS(
             "servers --rows connections,consuming,end-to-end",
-            "--rounds 5 --seconds 1 --warmup 12 --warm-gib 1",
+            "--rounds 5 --seconds 1 --warmup 10.5 --warm-gib 1",
             6,
             Tool.REDIS,
             Tool.NATS),
     SERVERS_DURABLE(
             "servers --rows pipelined-durable,connections-durable,groups,one-in-flight-durable",
-            "--rounds 5 --seconds 1 --warmup 9 --warm-gib 1",
+            "--rounds 4 --seconds 1 --warmup 7.5 --warm-gib 1",
             6,
             Tool.REDIS,
             Tool.NATS),
     START("servers --rows first-million", "--rounds 3", 3, Tool.REDIS),
     KAFKA_DURABLE(
             "kafka --rows durable-none-n1-p12",
-            "--rounds 5 --seconds 1 --warmup 30 --warm-gib 1",
+            "--rounds 5 --seconds 1 --warmup 36 --warm-gib 1",
             4),
     /** The CPU rows run first, and are part of the consumer's warm-up. */
     KAFKA(
@@ -33,7 +33,7 @@ enum Part {
             Tool.KCAT),
     REPLICAS(
             "cluster --rows replicated-durable --first 2",
-            "--rounds 5 --seconds 1.5 --warmup 30 --warm-gib 1",
+            "--rounds 3 --seconds 2 --warmup 45 --warm-gib 1",
             4,
             Tool.NATS),
     FAILOVER(
@@ -42,7 +42,7 @@ enum Part {
             5),
     ENGINE_APPEND(
             "engine --rows no-sync --engines walrus,chronicle --no-references",
-            "--rounds 3 --seconds 1 --warmup 5 --warm-gib 2",
+            "--rounds 3 --seconds 1 --warmup 4 --gib-max 1.5 --warm-gib 2",
             3),
     ENGINE_READ(
             "engine --rows read-back --engines walrus,chronicle --no-references",

@@ -24,22 +24,30 @@ final class ReadRuns {
 
     /** Each time from the first entry on. */
     static double[] consuming(LogServer server, String log, Span span) throws IOException {
-        return rate(span, READ.entries(), () -> {
-            try (LogConnection connection = server.connect()) {
-                Reader reader = connection.reader(log);
-                long[] next = {0};
-                long began = System.nanoTime();
-                while (next[0] < READ.entries()) {
-                    reader.read(number -> {
-                        if (number != next[0]) {
-                            throw new IllegalStateException("expected entry " + next[0] + ", found " + number);
+        return rate(
+                span,
+                READ.entries(),
+                () -> {
+                    try (LogConnection connection = server.connect()) {
+                        Reader reader = connection.reader(log);
+                        long[] next = {0};
+                        long began = System.nanoTime();
+                        while (next[0] < READ.entries()) {
+                            reader.read(
+                                    number -> {
+                                        if (number != next[0]) {
+                                            throw new IllegalStateException(
+                                                    "expected entry "
+                                                            + next[0]
+                                                            + ", found "
+                                                            + number);
+                                        }
+                                        next[0]++;
+                                    });
                         }
-                        next[0]++;
-                    });
-                }
-                return System.nanoTime() - began;
-            }
-        });
+                        return System.nanoTime() - began;
+                    }
+                });
     }
 
     /** Each time as another group; its workers have each entry once, or the repeats are told. */
@@ -58,8 +66,8 @@ final class ReadRuns {
         long nanos = 0;
         int counted = 0;
         while (counted == 0 || System.nanoTime() - clock.endNanos() < 0) {
-            boolean counts = System.nanoTime() - clock.beginNanos() >= 0;
             long took = emptying.run();
+            boolean counts = System.nanoTime() - clock.beginNanos() >= 0;
             nanos += counts ? took : 0;
             counted += counts ? 1 : 0;
         }
@@ -80,18 +88,21 @@ final class ReadRuns {
                 repeats += taken.get(i) - 1;
             }
             if (repeats > 0) {
-                System.err.println(repeats + " of " + SHARED.entries() + " entries came more than once");
+                System.err.println(
+                        repeats + " of " + SHARED.entries() + " entries came more than once");
             }
             long unfinished = connection.unfinished(log, group);
             if (unfinished > 0) {
-                throw new IOException(unfinished + " entries are not done, although all were acknowledged");
+                throw new IOException(
+                        unfinished + " entries are not done, although all were acknowledged");
             }
             connection.deleteGroup(log, group);
             return nanos;
         }
     }
 
-    private static long work(LogServer server, String log, String group, AtomicIntegerArray taken) throws IOException {
+    private static long work(LogServer server, String log, String group, AtomicIntegerArray taken)
+            throws IOException {
         List<LogConnection> connections = new ArrayList<>();
         ExecutorService threads = Executors.newFixedThreadPool(WORKERS);
         try {
@@ -99,7 +110,8 @@ final class ReadRuns {
             AtomicLong done = new AtomicLong();
             for (int i = 0; i < WORKERS; i++) {
                 connections.add(server.connect());
-                Worker worker = connections.get(i).worker(log, group, "w" + i, server.sizes().taken());
+                Worker worker =
+                        connections.get(i).worker(log, group, "w" + i, server.sizes().taken());
                 workers.add(() -> work(worker, taken, done));
             }
             long began = System.nanoTime();
@@ -119,11 +131,14 @@ final class ReadRuns {
     }
 
     /** Works until all is done, and returns when it had the last acknowledgement. */
-    private static long work(Worker worker, AtomicIntegerArray taken, AtomicLong done) throws IOException {
+    private static long work(Worker worker, AtomicIntegerArray taken, AtomicLong done)
+            throws IOException {
         long last = 0;
         long[] first = {0};
         while (done.get() < SHARED.entries()) {
-            int count = worker.take(number -> first[0] += taken.incrementAndGet((int) number) == 1 ? 1 : 0);
+            int count =
+                    worker.take(
+                            number -> first[0] += taken.incrementAndGet((int) number) == 1 ? 1 : 0);
             if (count > 0) {
                 long finished = first[0];
                 first[0] = 0;

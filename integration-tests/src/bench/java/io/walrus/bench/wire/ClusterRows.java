@@ -286,6 +286,8 @@ final class ClusterRows {
 
         Three(WireBench.Setting setting, String fsync, int replicas, Hosts hosts) throws Exception {
             this.hosts = hosts;
+            Map<String, String> cache =
+                    new ClassCache(setting.build(), setting.dir()).environment();
             for (int id = 1; id <= 3; id++) {
                 List<String> flags =
                         new ArrayList<>(
@@ -304,7 +306,7 @@ final class ClusterRows {
                 if (id > 1) {
                     flags.addAll(List.of("--join", address(ports[0] + 1)));
                 }
-                nodes.add(Server.node(setting.build(), setting.dir(), Map.of(), hosts, flags));
+                nodes.add(Server.node(setting.build(), setting.dir(), cache, hosts, flags));
             }
             long began = System.nanoTime();
             try (Driver first = new Driver(ports[0])) {
