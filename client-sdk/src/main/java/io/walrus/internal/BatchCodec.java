@@ -142,7 +142,7 @@ public enum BatchCodec {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    private static ByteBuffer onHeap(ByteBuffer buffer) {
+    static ByteBuffer onHeap(ByteBuffer buffer) {
         return buffer.hasArray()
                 ? buffer.slice()
                 : ByteBuffer.allocate(buffer.remaining()).put(buffer.duplicate()).flip();

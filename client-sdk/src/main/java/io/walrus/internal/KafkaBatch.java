@@ -72,22 +72,6 @@ public record KafkaBatch(
     }
 
     /**
-     * Decompresses, {@linkplain #inspect inspects} and {@linkplain #encode normalizes} a batch.
-     *
-     * @param plainBytesMax the size of the buffer to allocate for decompression
-     * @throws IllegalArgumentException if it is malformed, unusual or too large
-     */
-    public static WholeBatch toWhole(ByteBuffer sent, int plainBytesMax) {
-        ByteBuffer batch = sent.slice();
-        ByteBuffer body = bodyOf(batch);
-        return codecOf(batch)
-                .tryDecompress(body, new byte[plainBytesMax])
-                .flatMap(plain -> inspect(batch, plain))
-                .map(usual -> WholeBatch.read(usual.encode(0), 0))
-                .orElseThrow(() -> WholeBatch.malformed("its encoding is invalid or unusual"));
-    }
-
-    /**
      * Like {@link WholeBatch#encode}, but the copy names no producer or transaction, and has the
      * true maximum timestamp.
      */
@@ -114,11 +98,10 @@ public record KafkaBatch(
     private ByteBuffer normalized(ByteBuffer encoded) {
         ByteBuffer batch =
                 encoded.slice(encoded.position() + WholeBatch.HEAD_BYTES, sent.data().limit());
-        KafkaRecordWriter.writeBatchHeader(
+        KafkaRecordWriter.rewriteBatchHeader(
                 batch,
                 sent.codec().id(),
                 sent.count(),
-                sent.count() - 1,
                 batch.getLong(BASE_TIMESTAMP_AT),
                 timestampMax);
         return encoded;

@@ -28,7 +28,8 @@ public final class KafkaRecordReader {
         }
     }
 
-    private final ByteBuffer in;
+    private final byte[] in;
+    private final int limit;
     private final long baseTimestamp;
     private int at;
     private int end;
@@ -45,10 +46,13 @@ public final class KafkaRecordReader {
     private int convertedHeaderBytes;
 
     /** Reads the remaining bytes, without moving the buffer's position. */
+    @SuppressWarnings("ByteBufferBackingArray") // startOf adds the offset of the array.
     public KafkaRecordReader(ByteBuffer records, long baseTimestamp) {
-        this.in = records;
+        ByteBuffer bytes = BatchCodec.onHeap(records);
+        this.in = bytes.array();
         this.baseTimestamp = baseTimestamp;
-        this.at = records.position();
+        this.at = Framing.startOf(bytes);
+        this.limit = at + bytes.remaining();
         this.end = at;
     }
 
@@ -66,7 +70,11 @@ public final class KafkaRecordReader {
         keyAt = skip(keyLength);
         valueLength = nullableLength();
         valueAt = skip(valueLength);
-        readHeaders();
+        headerCount = varint();
+        headersAt = at;
+        if (headerCount != 0) {
+            readHeaders();
+        }
     }
 
     /** Checks that nothing follows the current record. */
@@ -148,8 +156,7 @@ public final class KafkaRecordReader {
     }
 
     private void readHeaders() {
-        headerCount = checkedHeaderCount(checked(varint()));
-        headersAt = at;
+        checkedHeaderCount(checked(headerCount));
         convertedHeaderBytes = 0;
         for (int i = 0; i < headerCount; i++) {
             int nameLength = checked(varint());
@@ -195,10 +202,11 @@ public final class KafkaRecordReader {
     private boolean isUtf8(int length) {
         int bits = 0;
         for (int i = 0; i < length; i++) {
-            bits |= in.get(at + i);
+            bits |= in[at + i];
         }
         try {
-            return bits >= 0 || UTF_8.newDecoder().decode(in.slice(at, length)).hasRemaining();
+            return bits >= 0
+                    || UTF_8.newDecoder().decode(ByteBuffer.wrap(in, at, length)).hasRemaining();
         } catch (CharacterCodingException invalid) {
             return false;
         }
@@ -206,13 +214,13 @@ public final class KafkaRecordReader {
 
     private void copy(int from, int length, ByteBuffer out) {
         if (length > 0) {
-            out.put(out.position(), in, from, length).position(out.position() + length);
+            out.put(in, from, length);
         }
     }
 
     private void leaveRecord() {
         requireEnd();
-        end = in.limit();
+        end = limit;
     }
 
     private void requireEnd() {
@@ -236,22 +244,24 @@ public final class KafkaRecordReader {
     }
 
     private int varint() {
-        int zigzag = (int) unsigned(Integer.SIZE);
+        byte first = nextByte();
+        int zigzag = first >= 0 ? first : (int) continued(first, Integer.SIZE);
         return (zigzag >>> 1) ^ -(zigzag & 1);
     }
 
     private long varlong() {
-        long zigzag = unsigned(Long.SIZE);
+        byte first = nextByte();
+        long zigzag = first >= 0 ? first : continued(first, Long.SIZE);
         return (zigzag >>> 1) ^ -(zigzag & 1);
     }
 
-    private long unsigned(int bits) {
-        byte first = nextByte();
-        return first >= 0 ? first : continued(first, bits);
+    /** Most lengths and deltas have two bytes, and this method is small enough to be inlined. */
+    private long continued(byte first, int bits) {
+        return at < end && in[at] > 0 ? (first & 0x7f) | in[at++] << 7 : longer(first, bits);
     }
 
     /** Like Kafka, this ignores the bits of the last byte that do not fit. */
-    private long continued(byte first, int bits) {
+    private long longer(byte first, int bits) {
         long value = first & 0x7f;
         for (int shift = 7; shift < bits; shift += 7) {
             byte next = nextByte();
@@ -270,6 +280,6 @@ public final class KafkaRecordReader {
         if (at == end) {
             throw WholeBatch.malformed("a record ends before its last field");
         }
-        return in.get(at++);
+        return in[at++];
     }
 }

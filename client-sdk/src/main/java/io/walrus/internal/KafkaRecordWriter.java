@@ -60,10 +60,38 @@ public final class KafkaRecordWriter {
             long baseTimestamp,
             long maxTimestamp) {
         ByteBuffer out = batch.slice();
-        out.putLong(0).putInt(out.limit() - EPOCH_AT).putInt(-1).put((byte) 2).putInt(0);
-        out.putShort((short) attributes).putInt(lastOffsetDelta);
+        writeFields(out, attributes, count, lastOffsetDelta, baseTimestamp, maxTimestamp);
+        writeChecksum(out);
+    }
+
+    /**
+     * Like {@link #writeBatchHeader}, for a batch without holes whose checksum is correct so far.
+     */
+    static void rewriteBatchHeader(
+            ByteBuffer batch, int attributes, int count, long baseTimestamp, long maxTimestamp) {
+        ByteBuffer out = batch.slice();
+        var before = new byte[BATCH_HEADER_BYTES - ATTRIBUTES_AT];
+        out.get(ATTRIBUTES_AT, before);
+        writeFields(out, attributes, count, count - 1, baseTimestamp, maxTimestamp);
+        if (!out.slice(ATTRIBUTES_AT, before.length).equals(ByteBuffer.wrap(before))) {
+            writeChecksum(out);
+        }
+    }
+
+    private static void writeFields(
+            ByteBuffer out,
+            int attributes,
+            int count,
+            int lastOffsetDelta,
+            long baseTimestamp,
+            long maxTimestamp) {
+        out.putLong(0).putInt(out.limit() - EPOCH_AT).putInt(-1).put((byte) 2);
+        out.position(ATTRIBUTES_AT).putShort((short) attributes).putInt(lastOffsetDelta);
         out.putLong(baseTimestamp).putLong(maxTimestamp);
         out.putLong(-1).putShort((short) -1).putInt(-1).putInt(count);
+    }
+
+    private static void writeChecksum(ByteBuffer out) {
         var checksum = new CRC32C();
         checksum.update(out.position(ATTRIBUTES_AT));
         out.putInt(CHECKSUM_AT, (int) checksum.getValue());

@@ -152,7 +152,8 @@ record Lz4Framing(boolean prefersNative) implements Framing {
 
     /**
      * Returns the decompressed length of a block, and checks the two rules that only some decoders
-     * enforce: no match has the offset 0, and none is close to the end.
+     * enforce: no match has the offset 0, and none is close to the end. A usual sequence needs no
+     * call, which would slow down the whole loop.
      */
     private static int checkedLength(ByteBuffer block) throws IOException {
         byte[] bytes = block.array();
@@ -164,9 +165,13 @@ record Lz4Framing(boolean prefersNative) implements Framing {
             int token = bytes[at++] & 0xff;
             int literals = token >> 4;
             if (literals == LONG_LENGTH) {
-                int rest = restOfLength(bytes, at, end);
+                int rest = at < end ? bytes[at] & 0xff : MORE;
+                if (rest == MORE) {
+                    rest = restOfLength(bytes, at, end);
+                    at += rest / MORE;
+                }
                 literals += rest;
-                at += rest / MORE + 1;
+                at++;
             }
             if (literals >= end - at - Short.BYTES) {
                 expect(
@@ -180,7 +185,9 @@ record Lz4Framing(boolean prefersNative) implements Framing {
                 return length + literals;
             }
             at += literals + Short.BYTES;
-            expect((bytes[at - 2] | bytes[at - 1]) != 0, "a match with an offset above 0");
+            if ((bytes[at - 2] | bytes[at - 1]) == 0) {
+                throw new IOException("expected a match with an offset above 0");
+            }
             // Long matches are too frequent and too irregular for a branch.
             int extraBytes = ((token & LONG_LENGTH) + 1) >> 4;
             int rest = bytes[at] & 0xff & -extraBytes;

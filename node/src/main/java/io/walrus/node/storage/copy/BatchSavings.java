@@ -67,10 +67,15 @@ public final class BatchSavings {
     }
 
     /** Reports a write that the log has accepted. Does not block. */
+    @SuppressWarnings("ReferenceEquality") // The placeholders of a batch share one buffer.
     public void written(StoredSegment segment, long offset, List<ByteBuffer> entries) {
         var sum = new Sum(offset);
+        ByteBuffer placeholder = null;
         for (int i = 0; i < entries.size(); i++) {
-            sum.add(offset + i, entries.get(i));
+            ByteBuffer entry = entries.get(i);
+            if (entry != placeholder && sum.add(offset + i, entry) <= offset + i) {
+                placeholder = entry;
+            }
         }
         long bytes = sum.bytes;
         if (offset == 0) {

@@ -15,17 +15,21 @@ import java.util.function.Predicate;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** The partitions of one request in one view of the metadata, and the brokers that lead them. */
 final class Partitions {
 
     private final ClusterMetadata view;
-    private final List<Node> brokers;
+    private final Brokers cluster;
     private final int nodeId;
+
+    /** Null until it is needed, which is never for the partitions that this node leads. */
+    private volatile @Nullable List<Node> brokers;
 
     Partitions(KafkaServices services, KafkaRequest request) {
         this.view = services.metadata().view();
-        this.brokers = services.brokers(request).all(view);
+        this.cluster = services.brokers(request);
         this.nodeId = services.nodeId();
     }
 
@@ -72,15 +76,24 @@ final class Partitions {
     /** Whether a client could reach the partition's leader directly, on another broker. */
     boolean isLedByOtherBroker(TopicMetadata partition) {
         int leader = partition.lastSegment().leaderNode();
-        return leader != nodeId && brokers.stream().anyMatch(broker -> broker.id() == leader);
+        return leader != nodeId && brokers().stream().anyMatch(broker -> broker.id() == leader);
     }
 
     /** The broker that a client should use for a partition. */
     record Leader(Node broker, int epoch) {}
 
     Optional<Leader> leader(TopicMetadata partition) {
-        return Brokers.leader(brokers, partition)
+        return Brokers.leader(brokers(), partition)
                 .map(broker -> new Leader(broker, Brokers.leaderEpoch(partition)));
+    }
+
+    private List<Node> brokers() {
+        List<Node> known = brokers;
+        if (known == null) {
+            known = cluster.all(view);
+            brokers = known;
+        }
+        return known;
     }
 
     /** The error for a failed read; consumers throw on any code that Kafka would not send. */
