@@ -74,6 +74,11 @@ public final class StreamFile implements Closeable {
     /** How far {@link #fillAhead} may go. */
     private volatile int aheadBytes;
 
+    private volatile int aheadStepBytes = SMALL_FILL_BYTES;
+
+    /** Whether the writer's last two fills were close together. */
+    private boolean isBusy;
+
     private long filledAtMillis;
 
     private long endOffset;
@@ -175,13 +180,15 @@ public final class StreamFile implements Closeable {
 
     /** Returns true if the writer must have another thread call {@link #fillAhead}. */
     public boolean startsFillingAhead(int frameBytes) {
+        boolean isBulk = frameBytes >= BufferSource.BULK_FRAME_BYTES_MIN;
         boolean starts =
-                frameBytes < BufferSource.BULK_FRAME_BYTES_MIN
+                (!isBulk || isBusy)
                         && aheadBytes - usedBytes < AHEAD_BYTES
                         && aheadBytes < sizeBytes
                         && hasLargeBuffer()
                         && !bytes.holdsSpace();
         if (starts) {
+            aheadStepBytes = isBulk ? LARGE_FILL_BYTES : SMALL_FILL_BYTES;
             aheadBytes = (int) Math.min(sizeBytes, usedBytes + 2L * AHEAD_BYTES);
         }
         return starts;
@@ -192,8 +199,8 @@ public final class StreamFile implements Closeable {
     }
 
     /**
-     * Fills one small step, so that no append has to. The first write to a page can take longer
-     * than a whole append.
+     * Fills one step, so that no append has to. The first write to a page can take longer than a
+     * whole append.
      *
      * @return false if there is nothing left to fill
      */
@@ -201,7 +208,7 @@ public final class StreamFile implements Closeable {
         synchronized (filling) {
             boolean isDue = filledBytes < aheadBytes;
             if (isDue) {
-                fillTo(nextMultipleOf(SMALL_FILL_BYTES));
+                fillTo(nextMultipleOf(aheadStepBytes));
             }
             return isDue;
         }
@@ -221,7 +228,8 @@ public final class StreamFile implements Closeable {
     private long fillGoal(int frameBytes, long nowMillis) {
         long slowMillis =
                 frameBytes < BufferSource.BULK_FRAME_BYTES_MIN ? SLOW_MILLIS : SLOW_BULK_MILLIS;
-        if (nowMillis - filledAtMillis < slowMillis) {
+        isBusy = nowMillis - filledAtMillis < slowMillis;
+        if (isBusy) {
             return nextMultipleOf(LARGE_FILL_BYTES);
         }
         return bytes.hasBuffer() && !hasLargeBuffer()
@@ -424,6 +432,10 @@ public final class StreamFile implements Closeable {
 
     void verified(int position) {
         lastVerified = new Verified(position, System.nanoTime());
+    }
+
+    void forgetVerified() {
+        lastVerified = null;
     }
 
     /** The frame at which a read ended last, or null. Most reads go on there. */
