@@ -110,6 +110,11 @@ public record WholeBatch(
                 in.slice());
     }
 
+    /** Returns a batch with the same head, whose data is in another buffer. */
+    public WholeBatch withData(ByteBuffer other) {
+        return new WholeBatch(form, codec, count, plainBytes, payloadBytes, other);
+    }
+
     public int encodedBytes() {
         return HEAD_BYTES + data.remaining();
     }

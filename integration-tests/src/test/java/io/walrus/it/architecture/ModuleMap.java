@@ -86,7 +86,7 @@ final class ModuleMap {
             node.storage.remote : internal.store metadata metadata.codec
             node.storage.engine     : internal metadata metadata.lease node.storage.format node.task protocol wal
             node.storage.producer   : internal metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
-            node.storage.packed     : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.producer node.task protocol wal
+            node.storage.packed     : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.producer node.task protocol wal wal.file
             node.storage.copy       : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
             node.storage.write      : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
             node.storage.read       : internal internal.store metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.remote node.storage.write node.task protocol wal

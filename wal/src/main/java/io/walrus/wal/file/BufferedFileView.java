@@ -56,6 +56,11 @@ final class BufferedFileView extends FileView {
         return isThere;
     }
 
+    @Override
+    boolean fillDirectly(ByteBuffer to, int position) throws IOException {
+        return below != null && below.fillDirectly(to, position);
+    }
+
     private int bytesInFile() {
         int usedBytes = used.bytes();
         return bytesInFile(usedBytes, tail.get());

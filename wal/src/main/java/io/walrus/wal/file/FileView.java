@@ -20,6 +20,9 @@ public abstract class FileView {
 
     private static final int PIECE_BYTES = 64 << 10;
 
+    /** Loading a short range also loads the entries that follow it. */
+    private static final int SHORT_BYTES_MAX = 8 << 10;
+
     /** The loaded bytes, little-endian; use absolute access. */
     public ByteBuffer bytes;
 
@@ -100,10 +103,23 @@ public abstract class FileView {
     final ByteBuffer copyTo(byte[] copy, int position, int length) throws IOException {
         if (isLoaded(position, length)) {
             bytes.get(position - base, copy, 0, length);
-        } else if (!forEachPiece(position, length, ByteBuffer.wrap(copy)::put)) {
-            throw endsBefore(position + length);
+        } else {
+            fill(ByteBuffer.wrap(copy, 0, length), position);
         }
         return ByteBuffer.wrap(copy, 0, length).asReadOnlyBuffer();
+    }
+
+    /** Fills a buffer from index 0 to its limit, without moving its position, which must be 0. */
+    final void fill(ByteBuffer to, int position) throws IOException {
+        boolean isFilled = to.limit() > SHORT_BYTES_MAX && fillDirectly(to, position);
+        if (!isFilled && !forEachPiece(position, to.limit(), to.duplicate()::put)) {
+            throw endsBefore(position + to.limit());
+        }
+    }
+
+    /** Like {@link #fill}, but loads nothing. Returns false if the bytes have to be loaded. */
+    boolean fillDirectly(ByteBuffer to, int position) throws IOException {
+        return false;
     }
 
     /** Loads bytes that are known to be in the file. */

@@ -64,6 +64,11 @@ public final class FrameReader {
     /** Holds an entry that is too large for the window. */
     private byte @Nullable [] large;
 
+    /** See {@link #deferAt}. */
+    private long deferredOffset = -1;
+
+    private boolean isDeferred;
+
     public FrameReader(StreamFile file) throws IOException {
         this(file, new ReloadingView(file), true);
     }
@@ -142,7 +147,7 @@ public final class FrameReader {
         hopTo(offset);
     }
 
-    /** Lets the next read of the file start at this frame, which must be verified. */
+    /** Lets the next read of the file start at this frame, which it verifies itself. */
     public void remember() {
         file.lastRead(new StreamFile.FrameStart(firstOffset, endOffset(), position));
         if (large != null) {
@@ -274,6 +279,7 @@ public final class FrameReader {
         isBatch = FrameFormat.isBatch(window.bytes, at);
         timestampMillis = FrameFormat.timestampMillis(window.bytes, at);
         lengths = null;
+        isDeferred = false;
     }
 
     private boolean looksLikeFrame(int at) throws IOException {
@@ -330,7 +336,8 @@ public final class FrameReader {
     /** Verifies the checksum of this frame. */
     private boolean isVerified() throws IOException {
         boolean isLargeBatch = sharesFindings && count > 1 && frameBytes > ALWAYS_VERIFIED_BYTES;
-        if (isLargeBatch && file.wasJustVerified(position)) {
+        isDeferred = isLargeBatch && firstOffset == deferredOffset;
+        if (isDeferred || (isLargeBatch && file.wasJustVerified(position))) {
             return true;
         }
         boolean whole = window.isWholeFrame(position, frameBytes, crc);
@@ -338,6 +345,66 @@ public final class FrameReader {
             file.verified(position);
         }
         return whole;
+    }
+
+    /** Lets the next move end at a large batch that starts at this offset, without verifying it. */
+    public void deferAt(long offset) {
+        deferredOffset = offset;
+    }
+
+    /** Whether this frame needs {@link #verifyDeferred} before any of its entries is shown. */
+    public boolean isDeferred() {
+        return isDeferred;
+    }
+
+    /** Throws as {@link #seek} does. */
+    public void verifyDeferred() throws IOException {
+        deferredOffset = -1;
+        if (!isVerified()) {
+            seek(firstOffset);
+        }
+    }
+
+    /**
+     * Returns the last entry of this deferred frame if all others are placeholders, or else null.
+     */
+    public @Nullable PaddedEntry paddedEntry(byte placeholder) throws IOException {
+        int payloadsAt = FrameFormat.HEADER_BYTES + count * FrameFormat.LENGTH_BYTES;
+        int entryAt = payloadsAt + count - 1;
+        int headEnd = entryAt + PaddedEntry.HEAD_BYTES;
+        boolean isPadded =
+                isBatch
+                        && headEnd <= Math.min(frameBytes, FileView.LOADED_BYTES_MAX)
+                        && window.load(
+                                position, FrameFormat.HEADER_BYTES + FrameFormat.LENGTH_BYTES)
+                        && FrameFormat.lengthOf(window.bytes, position - window.base, 0) == 1
+                        && window.load(position, headEnd)
+                        && placeholdersFrom(0, payloadsAt, placeholder) == count - 1;
+        return isPadded
+                ? new PaddedEntry(file, window, position, entryAt, frameBytes - entryAt)
+                : null;
+    }
+
+    /** Counts the consecutive placeholders from the n-th payload of a batch, which has one byte. */
+    public int placeholdersFrom(int n, int payloadAt, byte placeholder) throws IOException {
+        if (look(payloadAt, 1).get() != placeholder) {
+            return 0;
+        }
+        int width = FrameFormat.LENGTH_BYTES;
+        ByteBuffer following =
+                lengths == null
+                        ? look(FrameFormat.HEADER_BYTES + n * width, (count - n) * width)
+                        : lengths.slice(n * width, (count - n) * width);
+        return repeats(look(payloadAt, repeats(following, width)), 1);
+    }
+
+    /** Counts how often the first value of this width occurs in a row. */
+    private static int repeats(ByteBuffer values, int width) {
+        int compared = values.remaining() - width;
+        int differsAt =
+                values.slice(values.position(), compared)
+                        .mismatch(values.slice(values.position() + width, compared));
+        return 1 + (differsAt < 0 ? compared : differsAt) / width;
     }
 
     private WalException damaged(int at, String what) {

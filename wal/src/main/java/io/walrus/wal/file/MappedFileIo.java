@@ -80,12 +80,12 @@ public final class MappedFileIo implements UnbufferedFileIo {
     @Override
     public ByteBuffer header() throws IOException {
         ByteBuffer header = LittleEndian.allocate(FileHeader.BYTES);
-        copy(0, header.array(), FileHeader.BYTES);
+        copy(0, header, FileHeader.BYTES);
         return header;
     }
 
     /** Copies as many of the bytes as the file has, and returns their number. */
-    private int copy(int position, byte[] to, int length) throws IOException {
+    private int copy(int position, ByteBuffer to, int length) throws IOException {
         MappedRegion mapped = readable;
         while (mapped == null || !mapped.pin()) {
             mapped = mapForReading();
@@ -93,7 +93,7 @@ public final class MappedFileIo implements UnbufferedFileIo {
         try {
             int copied = Math.max(0, Math.min(length, mapped.bytes().limit() - position));
             if (copied > 0) {
-                mapped.bytes().get(position, to, 0, copied);
+                to.put(0, mapped.bytes(), position, copied);
             }
             return copied;
         } finally {
@@ -191,6 +191,12 @@ public final class MappedFileIo implements UnbufferedFileIo {
         }
 
         @Override
+        boolean fillDirectly(ByteBuffer to, int position) throws IOException {
+            return to.limit() <= used.bytes() - position
+                    && copy(position, to, to.limit()) == to.limit();
+        }
+
+        @Override
         boolean read(int position, int length) throws IOException {
             // The file may have holes after its used bytes, or may have been cut there.
             int available = used.bytes() - position;
@@ -203,7 +209,7 @@ public final class MappedFileIo implements UnbufferedFileIo {
             if (copied.capacity() < wanted) {
                 copied = LittleEndian.allocate(wanted);
             }
-            int got = copy(position, copied.array(), wanted);
+            int got = copy(position, copied.clear(), wanted);
             look(copied.limit(got), position);
             return length <= got;
         }

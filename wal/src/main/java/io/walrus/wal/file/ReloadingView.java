@@ -1,6 +1,8 @@
 package io.walrus.wal.file;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import org.jspecify.annotations.Nullable;
 
 /** A view of a file that {@link SealedFiles} may unload during the read. */
@@ -11,6 +13,15 @@ final class ReloadingView extends FileView {
 
     ReloadingView(StreamFile file) {
         this.file = file;
+    }
+
+    @Override
+    boolean fillDirectly(ByteBuffer to, int position) throws IOException {
+        try {
+            return below != null && below.fillDirectly(to, position);
+        } catch (NoSuchFileException unloaded) {
+            return false;
+        }
     }
 
     @Override

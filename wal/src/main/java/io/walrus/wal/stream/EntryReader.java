@@ -6,11 +6,15 @@ import io.walrus.wal.WalException;
 import io.walrus.wal.disk.Shortage;
 import io.walrus.wal.file.FileVerifier;
 import io.walrus.wal.file.FrameReader;
+import io.walrus.wal.file.PaddedEntry;
+import io.walrus.wal.file.PaddedVisitor;
+import io.walrus.wal.file.PaddedVisitor.Next;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.health.DiskErrors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Goes from entry to entry of a stream, through frames and files, up to the end that was visible at
@@ -22,6 +26,7 @@ public final class EntryReader {
     private final Stream stream;
     private final long end;
     private final StreamFile[] files;
+    private final @Nullable PaddedVisitor padded;
 
     /** Where this read began. */
     private long first;
@@ -44,6 +49,12 @@ public final class EntryReader {
      * @throws WalException OUT_OF_RANGE if the offset is before the start
      */
     EntryReader(Stream stream, long offset) {
+        this(stream, offset, null);
+    }
+
+    /** Creates a reader that offers padded entries to a visitor on its way to the next entry. */
+    EntryReader(Stream stream, long offset, @Nullable PaddedVisitor padded) {
+        this.padded = padded;
         this.stream = stream;
         this.first = offset;
         this.next = offset;
@@ -62,7 +73,7 @@ public final class EntryReader {
         if (isWithinFrame()) {
             payloadAt += payloadBytes;
             payloadBytes = lengthOf((int) (next - frame.firstOffset()));
-        } else if (nextFrame()) {
+        } else if (nextFrame() && (padded == null || offerPadded(padded))) {
             findPayload();
         } else {
             return false;
@@ -90,8 +101,58 @@ public final class EntryReader {
             if (isWanted && next < endOffset && !frame.isBatch()) {
                 isWanted = frame.visitFollowing(Math.min(endOffset, fileEnd), visitor);
                 next = frame.endOffset();
+            } else if (isWanted && payloadBytes == 1 && padded != null && isWithinFrame()) {
+                skipPlaceholders(padded.placeholder());
             }
         } while (isWanted && next < endOffset && next());
+    }
+
+    /** Moves from a placeholder to the last one in its row. */
+    private void skipPlaceholders(byte placeholder) {
+        try {
+            int index = (int) (offset() - frame.firstOffset());
+            int skipped = Math.max(0, frame.placeholdersFrom(index, payloadAt, placeholder) - 1);
+            next += skipped;
+            payloadAt += skipped;
+        } catch (IOException failed) {
+            throw explained(failed);
+        }
+    }
+
+    /** Returns true at the first frame that the visitor does not take, once that is verified. */
+    private boolean offerPadded(PaddedVisitor visitor) {
+        while (frame.isDeferred()) {
+            PaddedEntry entry;
+            try {
+                entry = frame.paddedEntry(visitor.placeholder());
+            } catch (IOException failed) {
+                return endBefore(failed);
+            }
+            Next choice =
+                    entry == null
+                            ? Next.ENTRIES
+                            : visitor.visitPadded(
+                                    frame.endOffset() - 1, frame.timestampMillis(), entry);
+            if (choice != Next.FOLLOWING_FRAME) {
+                return choice == Next.ENTRIES && verifyDeferred();
+            }
+            next = frame.endOffset();
+            if (!nextFrame()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean verifyDeferred() {
+        try {
+            frame.verifyDeferred();
+            return true;
+        } catch (IOException failed) {
+            return endBefore(failed);
+        } catch (WalException damaged) {
+            return endBefore(damaged);
+        }
     }
 
     /** The read is over; the next one will probably go on here. */
@@ -103,18 +164,35 @@ public final class EntryReader {
 
     private boolean nextFrame() {
         try {
-            if (frame != null && frame.next(fileEnd)) {
+            if (frame != null && deferring(frame).next(fileEnd)) {
                 return true;
             }
             return next < end && (frame == null || next == fileEnd) && nextFile();
         } catch (IOException failed) {
-            if (next == first || !stream.isDeleted() && next >= stream.startOffset()) {
-                throw explained(failed);
-            }
+            return endBefore(failed);
         } catch (WalException damaged) {
-            if (next == first) {
-                throw damaged;
-            }
+            return endBefore(damaged);
+        }
+    }
+
+    private FrameReader deferring(FrameReader reader) {
+        if (padded != null) {
+            reader.deferAt(next);
+        }
+        return reader;
+    }
+
+    private boolean endBefore(IOException failed) {
+        if (next == first || !stream.isDeleted() && next >= stream.startOffset()) {
+            throw explained(failed);
+        }
+        frame = null;
+        return false;
+    }
+
+    private boolean endBefore(WalException damaged) {
+        if (next == first) {
+            throw damaged;
         }
         frame = null;
         return false;
@@ -154,7 +232,7 @@ public final class EntryReader {
 
     private boolean nextFile() throws IOException {
         frame = new FrameReader(enterFile());
-        frame.seek(next);
+        deferring(frame).seek(next);
         return true;
     }
 

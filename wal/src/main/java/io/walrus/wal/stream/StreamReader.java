@@ -4,6 +4,7 @@ import io.walrus.wal.Entry;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.WalException;
 import io.walrus.wal.file.FrameReader;
+import io.walrus.wal.file.PaddedVisitor;
 import io.walrus.wal.format.FrameFormat;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +40,9 @@ public final class StreamReader {
      * @throws WalException OUT_OF_RANGE before the start; DAMAGED if the first entry cannot be read
      */
     public static long visit(Stream stream, long offset, EntryVisitor visitor) {
-        var from = new EntryReader(stream, offset);
+        var from =
+                new EntryReader(
+                        stream, offset, visitor instanceof PaddedVisitor padded ? padded : null);
         if (from.next()) {
             from.visit(Long.MAX_VALUE, visitor);
         }

@@ -2,6 +2,8 @@ package io.walrus.node.storage.engine;
 
 import io.walrus.internal.WholeBatch;
 import io.walrus.wal.EntryVisitor;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** A visitor of a {@link SegmentLog} that is offered each batch before it is expanded. */
 public interface BatchVisitor extends EntryVisitor {
@@ -25,6 +27,16 @@ public interface BatchVisitor extends EntryVisitor {
      * @param batch valid only during the call. It contains no markers
      */
     Choice visitBatch(long offset, long appendedMillis, long[] transactions, WholeBatch batch);
+
+    /**
+     * Returns a buffer of this length into which the log reads the data of the next batch, or null.
+     * The batch is then offered with that buffer as its data, unless it is damaged.
+     *
+     * @param head the batch without its data. It is not verified yet
+     */
+    default @Nullable ByteBuffer spaceFor(WholeBatch head, int dataBytes) {
+        return null;
+    }
 
     /** Whether the visit continues after a batch was taken. Asking saves reading the next one. */
     default boolean wantsMore() {

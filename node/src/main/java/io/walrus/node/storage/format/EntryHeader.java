@@ -42,7 +42,7 @@ public final class EntryHeader {
     static final byte TRANSACTIONAL = 4;
     public static final byte TRANSACTIONAL_RECORD = TRANSACTIONAL | RECORD | NUMBERED;
 
-    static final byte PLACEHOLDER = 8;
+    public static final byte PLACEHOLDER = 8;
     static final byte BATCH = 16;
 
     private static final long KAFKA_BIT = Long.MIN_VALUE;

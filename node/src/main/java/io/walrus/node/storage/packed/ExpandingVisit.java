@@ -13,16 +13,19 @@ import io.walrus.node.task.Reservation;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
+import io.walrus.wal.file.PaddedEntry;
+import io.walrus.wal.file.PaddedVisitor;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One visit of a stream that is not packed. Its visitor gets the entries of each {@link
  * StoredBatch}, and no placeholders.
  */
-final class ExpandingVisit implements EntryVisitor {
+final class ExpandingVisit implements PaddedVisitor {
 
     private static final long[] NO_TRANSACTIONS = {};
 
@@ -112,14 +115,8 @@ final class ExpandingVisit implements EntryVisitor {
             return visitEach(stored.end(), appendedMillis, stored::headerAt);
         }
         if (visitor instanceof BatchVisitor reader) {
-            long[] transactions =
-                    stored.transaction() == 0 ? NO_TRANSACTIONS : new long[] {stored.transaction()};
-            Choice choice =
-                    next == stored.base()
-                            ? reader.visitBatch(next, appendedMillis, transactions, stored.batch())
-                            : Choice.EXPAND;
+            Choice choice = offer(reader, appendedMillis, stored);
             if (choice == Choice.TAKE) {
-                next = stored.end();
                 return reader.wantsMore();
             }
             if (choice == Choice.STOP) {
@@ -129,6 +126,68 @@ final class ExpandingVisit implements EntryVisitor {
         ExpandedEntries known = cache.entriesAt(segment, next);
         return (known == null || visitKnown(known))
                 && (next == stored.end() || expand(appendedMillis, stored));
+    }
+
+    private Choice offer(BatchVisitor reader, long appendedMillis, StoredBatch stored) {
+        if (next != stored.base()) {
+            return Choice.EXPAND;
+        }
+        long[] transactions =
+                stored.transaction() == 0 ? NO_TRANSACTIONS : new long[] {stored.transaction()};
+        Choice choice = reader.visitBatch(next, appendedMillis, transactions, stored.batch());
+        if (choice == Choice.TAKE) {
+            next = stored.end();
+        }
+        return choice;
+    }
+
+    @Override
+    public byte placeholder() {
+        return EntryHeader.PLACEHOLDER;
+    }
+
+    /** Reads a batch straight into its reader's buffer, if the reader has one for it. */
+    @Override
+    public Next visitPadded(long offset, long appendedMillis, PaddedEntry entry) {
+        ByteBuffer head = entry.head();
+        StoredBatch found = batchIn(offset, head);
+        if (found == null
+                || !needsBodies
+                || !(visitor instanceof BatchVisitor reader)
+                || !reader.wantsMore()) {
+            return Next.ENTRIES;
+        }
+        int dataAt = head.limit() - found.batch().data().remaining();
+        ByteBuffer data = reader.spaceFor(found.batch(), entry.length() - dataAt);
+        if (data == null) {
+            isStopped = !reader.wantsMore();
+            return isStopped ? Next.STOP : Next.ENTRIES;
+        }
+        if (!entry.copyVerified(dataAt, data)) {
+            return Next.ENTRIES;
+        }
+        var stored =
+                new StoredBatch(
+                        found.base(),
+                        found.first(),
+                        found.transaction(),
+                        found.batch().withData(data));
+        Choice choice = offer(reader, appendedMillis, stored);
+        if (choice == Choice.EXPAND) {
+            // The entries would overwrite the batch, so it is read again.
+            return Next.ENTRIES;
+        }
+        hasRead = true;
+        isStopped = choice == Choice.STOP || !reader.wantsMore();
+        return isStopped ? Next.STOP : Next.FOLLOWING_FRAME;
+    }
+
+    private static @Nullable StoredBatch batchIn(long offset, ByteBuffer unverified) {
+        try {
+            return EntryHeader.isBatch(unverified) ? StoredBatch.read(offset, unverified) : null;
+        } catch (IllegalArgumentException malformed) {
+            return null;
+        }
     }
 
     private boolean visitKnown(ExpandedEntries known) {

@@ -184,6 +184,11 @@ final class ReadPass implements BatchVisitor {
     }
 
     @Override
+    public @Nullable ByteBuffer spaceFor(WholeBatch head, int dataBytes) {
+        return sink.spaceFor(head, dataBytes);
+    }
+
+    @Override
     public boolean wantsMore() {
         return count < entriesMax
                 && next < end

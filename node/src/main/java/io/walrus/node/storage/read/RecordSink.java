@@ -7,6 +7,7 @@ import io.walrus.node.storage.engine.BatchVisitor.Choice;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the entries of a read, directly from the log if this node holds them.
@@ -83,6 +84,11 @@ public interface RecordSink {
      */
     default Choice offerBatch(long offset, long appendedMillis, WholeBatch batch) {
         return Choice.EXPAND;
+    }
+
+    /** Saves {@link #offerBatch} a copy; see {@code BatchVisitor.spaceFor}. */
+    default @Nullable ByteBuffer spaceFor(WholeBatch head, int dataBytes) {
+        return null;
     }
 
     /**

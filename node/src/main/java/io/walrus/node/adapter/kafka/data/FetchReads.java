@@ -121,6 +121,7 @@ final class FetchReads {
                 .thenApply(
                         found -> {
                             if (found.bytes() > 0 && found.bytes() <= range.bytesMax()) {
+                                records.release();
                                 return found;
                             }
                             found.release();

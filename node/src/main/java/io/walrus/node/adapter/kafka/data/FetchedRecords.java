@@ -20,6 +20,7 @@ import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Assembles the entries of one partition into Kafka record batches, straight from the log. A stored
@@ -56,6 +57,10 @@ final class FetchedRecords implements RecordSink {
     private final Isolation isolation;
     private final KafkaRecordWriter writer = new KafkaRecordWriter();
     private ByteBuffer out = NONE;
+
+    /** The part of {@link #out} into which the log has last read a batch. */
+    private ByteBuffer space = NONE;
+
     private final long fetchOffset;
     private long nextOffset;
 
@@ -231,7 +236,10 @@ final class FetchedRecords implements RecordSink {
     /** A fetch is charged for its bytes, so it must not keep a much larger buffer on the heap. */
     void trim() {
         scratch = NO_BYTES;
-        if (!out.isDirect() && out.remaining() > out.position()) {
+        space = NONE;
+        if (out.position() == 0) {
+            release();
+        } else if (!out.isDirect() && out.remaining() > out.position()) {
             out = ByteBuffer.allocate(out.position()).put(out.flip());
         }
     }
@@ -299,6 +307,7 @@ final class FetchedRecords implements RecordSink {
     void release() {
         buffers.giveBack(out);
         out = NONE;
+        space = NONE;
         surchargeBytes = 0;
     }
 
@@ -310,6 +319,24 @@ final class FetchedRecords implements RecordSink {
     @Override
     public boolean decompresses(WholeBatch batch) {
         return !relays(batch.codec()) && suits(batch);
+    }
+
+    @Override
+    public @Nullable ByteBuffer spaceFor(WholeBatch head, int dataBytes) {
+        if (head.form() != WholeBatch.Form.KAFKA
+                || !relays(head.codec())
+                || nextOffset + head.count() > endOffset) {
+            return null;
+        }
+        int needed = chargeFor(head, dataBytes);
+        if (needed > roomBytes()) {
+            // The next fetch starts with this batch, so it is not worth reading.
+            isFull |= out.position() > 0 && needed <= batchBytesMax;
+            return null;
+        }
+        ensureCapacity(dataBytes, dataBytes / head.count());
+        space = out.slice(out.position(), dataBytes);
+        return space;
     }
 
     @Override
@@ -392,6 +419,7 @@ final class FetchedRecords implements RecordSink {
         return scratch;
     }
 
+    @SuppressWarnings("ReferenceEquality") // Only that very buffer is a part of the reply.
     private void copyBatch(long topicOffset, WholeBatch batch, BatchCodec codec, ByteBuffer body) {
         endBatch();
         nextOffset = topicOffset;
@@ -403,7 +431,11 @@ final class FetchedRecords implements RecordSink {
         batchAttributes = codec.id();
         isBatchCopied = true;
         isHeaderValid = codec == batch.codec();
-        out.put(batch.kafkaBatch().limit(BATCH_HEADER_BYTES)).put(body);
+        if (batch.data() == space) {
+            out.position(batchStart + length);
+        } else {
+            out.put(batch.kafkaBatch().limit(BATCH_HEADER_BYTES)).put(body);
+        }
         baseTimestamp = out.getLong(batchStart + BASE_TIMESTAMP_AT);
         maxTimestamp = out.getLong(batchStart + MAX_TIMESTAMP_AT);
         surchargeBytes += chargeFor(batch, length) - length;
@@ -504,6 +536,7 @@ final class FetchedRecords implements RecordSink {
 
     private void growTo(int capacity) {
         ByteBuffer full = out;
+        space = NONE;
         out = buffers.take(capacity).put(full.slice(0, full.position()));
         buffers.giveBack(full);
     }
