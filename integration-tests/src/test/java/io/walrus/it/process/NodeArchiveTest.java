@@ -87,7 +87,9 @@ class NodeArchiveTest {
 
     private List<String> cached() throws IOException {
         try (Stream<Path> files = Files.list(dir.resolve("walrus"))) {
-            return files.map(file -> file.getFileName().toString()).toList();
+            return files.map(file -> file.getFileName().toString())
+                    .filter(name -> !name.endsWith(".sum"))
+                    .toList();
         }
     }
 }
