@@ -34,8 +34,13 @@ public final class NodeMain {
         if (args.length > 0 && args[0].equals("node")) {
             // Building the other commands would take a sixth of the node's startup time.
             Object node =
-                    NodeCommands.node(environment, System.out, System.err, StartFailure::explain);
+                    NodeCommands.nodeFor(
+                            args, environment, System.out, System.err, StartFailure::explain);
             System.exit(WalrusCommandLine.runOnly(streams, args, node));
+        }
+        if (args.length > 0 && args[0].equals("demo")) {
+            Object demo = NodeCommands.demo(streams, System.out, System.err);
+            System.exit(WalrusCommandLine.runOnly(streams, args, demo));
         }
         System.exit(
                 WalrusCommandLine.run(

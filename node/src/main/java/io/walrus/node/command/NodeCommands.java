@@ -6,11 +6,15 @@ import io.walrus.node.command.demo.DemoCommand;
 import io.walrus.node.command.store.StoreCommand;
 import java.io.PrintStream;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiFunction;
 import picocli.CommandLine;
 
 /** The commands that the runnable jar adds to those of the client. */
 public final class NodeCommands {
+
+    private static final Set<String> NODE_SUBCOMMANDS =
+            Set.of("drain", "leave", "remove", "set-aside", "join", "recover");
 
     private NodeCommands() {}
 
@@ -32,12 +36,48 @@ public final class NodeCommands {
             new StoreCommand(),
             new TokenCommand(out, err),
             new CommandLine(new DoctorCommand(environment, out, err, System::nanoTime)),
-            new DemoCommand(out, err, streams.errIsTerminal())
+            demo(streams, out, err)
         };
     }
 
+    /** Returns the {@code demo} command alone. */
+    public static Object demo(CliStreams streams, PrintStream out, PrintStream err) {
+        return new DemoCommand(out, err, streams.errIsTerminal());
+    }
+
+    /**
+     * Returns the {@code node} command for these arguments. Its subcommands take long to build, so
+     * they are left out if the arguments cannot involve them.
+     */
+    public static Object nodeFor(
+            String[] arguments,
+            Map<String, String> environment,
+            PrintStream out,
+            PrintStream err,
+            BiFunction<Throwable, NodeOptions, String> explanation) {
+        return needsSubcommands(arguments)
+                ? node(environment, out, err, explanation)
+                : new CommandLine(new NodeCommand(environment, out, err, explanation));
+    }
+
+    /** The help lists the subcommands, and a stray word may be a misspelling of one. */
+    private static boolean needsSubcommands(String... arguments) {
+        for (int i = 1; i < arguments.length; i++) {
+            String word = arguments[i];
+            boolean isOption = word.startsWith("--") && !word.startsWith("--help");
+            boolean isValue =
+                    arguments[i - 1].startsWith("--")
+                            && !word.startsWith("-")
+                            && !NODE_SUBCOMMANDS.contains(word);
+            if (!isOption && !isValue) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** The {@code node} command alone, with its subcommands. */
-    public static Object node(
+    static CommandLine node(
             Map<String, String> environment,
             PrintStream out,
             PrintStream err,
