@@ -78,7 +78,7 @@ final class ModuleMap {
             node.security.tls       :
             node.security.access    : internal metadata node.security.tls node.task node.task.logging protocol
             node.task               : internal metadata protocol report wal.time
-            node.command.demo       : client protocol report
+            node.command.demo       : client metadata.raft protocol report
             node.task.logging       : internal node.task
             node.assembly.options   : internal.store metadata node.security.access wal
             node.assembly.directory : metadata metadata.codec metadata.raft metadata.raft.storage wal.format

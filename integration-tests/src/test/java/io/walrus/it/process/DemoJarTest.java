@@ -40,8 +40,8 @@ class DemoJarTest {
                 .contains("recovery")
                 .contains("MB/s");
         assertThat(result.out())
-                .containsPattern("segments +node 1: \\d+, node 2: \\d+, node 3: \\d+");
-        assertThat(result.err()).containsPattern("segment +2 is led by node \\d");
+                .containsPattern("segments +node 1 led \\d+, node 2 led \\d+, node 3 led \\d+");
+        assertThat(result.err()).containsPattern("node \\d took over after \\d+ ms");
         assertThat(result.err()).contains("SIGKILL").doesNotContain("Exception");
     }
 

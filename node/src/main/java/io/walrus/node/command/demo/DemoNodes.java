@@ -1,7 +1,9 @@
 package io.walrus.node.command.demo;
 
+import io.walrus.metadata.raft.RaftMetadata;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +17,7 @@ final class DemoNodes implements AutoCloseable {
     private final Path home;
     private final Map<String, String> environment;
     private final List<NodeProcess> nodes = new ArrayList<>();
+    private int founderRaftPort;
 
     /**
      * @param home one folder and one log for each node go there
@@ -23,22 +26,26 @@ final class DemoNodes implements AutoCloseable {
     DemoNodes(Path home, int segmentEntriesMax) {
         this.home = home;
         this.environment =
-                Map.of(
-                        "WALRUS_MAX_SEGMENT_ENTRIES",
-                        Integer.toString(segmentEntriesMax),
-                        "WALRUS_MONITOR_CHECK_MS",
-                        "100");
+                Map.of("WALRUS_MAX_SEGMENT_ENTRIES", Integer.toString(segmentEntriesMax));
     }
 
+    /** Starts all nodes concurrently, and waits until they are ready. */
     void start() throws IOException {
+        founderRaftPort = RaftMetadata.freePort("127.0.0.1");
         for (int id = 1; id <= COUNT; id++) {
-            nodes.add(started(id));
+            nodes.add(launch(id));
+        }
+        for (NodeProcess node : nodes) {
+            node.awaitReady();
         }
     }
 
-    private NodeProcess started(int id) throws IOException {
-        String join = id == 1 ? "" : "127.0.0.1:" + nodes.get(0).raftPort();
-        return NodeProcess.start(id, home.resolve("node" + id), join, environment);
+    private NodeProcess launch(int id) throws IOException {
+        List<String> flags =
+                id == 1
+                        ? List.of("--raft-port", Integer.toString(founderRaftPort))
+                        : List.of("--raft-port", "0", "--join", "127.0.0.1:" + founderRaftPort);
+        return NodeProcess.start(id, home.resolve("node" + id), flags, environment);
     }
 
     NodeProcess node(int id) {
@@ -57,10 +64,14 @@ final class DemoNodes implements AutoCloseable {
         return bytes;
     }
 
-    /** Starts a killed node again: with nothing left, it joins as a new store. */
-    NodeProcess restart(int id) throws IOException {
-        nodes.set(id - 1, started(id));
-        return node(id);
+    /**
+     * Restarts a wiped node, which joins as a new store, and returns the time until it was ready.
+     */
+    Duration restart(int id) throws IOException {
+        long startedNanos = System.nanoTime();
+        nodes.set(id - 1, launch(id));
+        node(id).awaitReady();
+        return Duration.ofNanos(System.nanoTime() - startedNanos);
     }
 
     @Override

@@ -9,16 +9,15 @@ import java.util.Locale;
  *
  * @param digests one for each file of the source, made from what was read back
  * @param acked entries acknowledged before the kill
- * @param stored entries in the log without the killed node
  * @param deletedBytes the files of the killed node, which were deleted
  * @param failover from the kill until another node led
  * @param leaders how many segments each node led
+ * @param writing the time spent writing, including the failover
  */
 record DemoReport(
         DemoSource source,
         List<String> digests,
         int acked,
-        int stored,
         long killedPid,
         long deletedBytes,
         Duration firstStart,
@@ -49,19 +48,9 @@ record DemoReport(
         text.append('\n');
         line(text, "files", "%d, %.2f MB", digests.size(), megabytes());
         line(text, "entries", "%d, one per line", entries);
-        line(
-                text,
-                "written",
-                "%.2f s, %.1f MB/s, durable before each ack",
-                seconds(writing),
-                megabytes() / seconds(writing));
-        line(
-                text,
-                "killed",
-                "pid %d (SIGKILL) after %d acks; %d entries were in the log",
-                killedPid,
-                acked,
-                stored);
+        line(text, "started", "three nodes in %.1f s", seconds(firstStart));
+        line(text, "written", "%s, synced and replicated, including the failover", rates(writing));
+        line(text, "killed", "the leader (pid %d) after %d acknowledged entries", killedPid, acked);
         line(
                 text,
                 "deleted",
@@ -70,18 +59,11 @@ record DemoReport(
         line(
                 text,
                 "recovery",
-                "new leader after %d ms; the killed node rejoined with an empty directory in %d ms"
-                        + " (the initial start of all three took %d ms)",
-                failover.toMillis(),
-                recovery.toMillis(),
-                firstStart.toMillis());
+                "new leader after %.1f s; the empty node rejoined in %.1f s",
+                seconds(failover),
+                seconds(recovery));
         line(text, "segments", "%s", leaders);
-        line(
-                text,
-                "read back",
-                "%.2f s, %.1f MB/s",
-                seconds(reading),
-                megabytes() / seconds(reading));
+        line(text, "read back", "%s", rates(reading));
         line(
                 text,
                 "verdict",
@@ -111,6 +93,15 @@ record DemoReport(
         if (digests.size() > shown) {
             text.append("  … and %d more files, all checked%n".formatted(digests.size() - shown));
         }
+    }
+
+    private String rates(Duration took) {
+        return String.format(
+                Locale.ROOT,
+                "%.1f s, %.1f MB/s, %.0f entries/s",
+                seconds(took),
+                megabytes() / seconds(took),
+                source.entries().size() / seconds(took));
     }
 
     private double megabytes() {

@@ -3,10 +3,10 @@ package io.walrus.node.command.demo;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,89 +21,94 @@ import java.util.regex.Pattern;
 final class NodeProcess implements AutoCloseable {
 
     private static final Pattern CLIENTS = Pattern.compile("\\s+clients\\s+(\\S+):(\\d+)");
-    private static final Pattern RAFT = Pattern.compile("\\s+raft\\s+(\\S+):(\\d+)\\s.*");
     private static final long READY_SECONDS_MAX = 60;
 
-    /** The two ports that a node tells when it is ready. */
-    private record Ports(int client, int raft) {}
-
+    private final int id;
     private final Process process;
-    private final Ports ports;
-    private final Duration readyAfter;
+    private final Path log;
+    private final CompletableFuture<Integer> clientPort = new CompletableFuture<>();
 
-    private NodeProcess(Process process, Ports ports, Duration readyAfter) {
+    private NodeProcess(int id, Process process, Path log) {
+        this.id = id;
         this.process = process;
-        this.ports = ports;
-        this.readyAfter = readyAfter;
+        this.log = log;
     }
 
-    /**
-     * Starts a node on a directory and waits until it says that it is ready.
-     *
-     * @param join a member to join; empty founds a cluster
-     */
-    static NodeProcess start(int id, Path dataDir, String join, Map<String, String> environment)
+    /** Starts a node on a directory, without waiting until it is ready. */
+    static NodeProcess start(
+            int id, Path dataDir, List<String> flags, Map<String, String> environment)
             throws IOException {
-        long startedNanos = System.nanoTime();
         Path log = dataDir.resolveSibling("node" + id + ".log");
         var builder =
-                new ProcessBuilder(commandLine(id, dataDir, join))
+                new ProcessBuilder(commandLine(id, dataDir, flags))
                         .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
         builder.environment().keySet().removeIf(name -> name.startsWith("WALRUS_"));
         builder.environment().putAll(environment);
-        Process process = builder.start();
-        var told = new CompletableFuture<Ports>();
-        Thread reader = new Thread(() -> readOutput(process, told), "demo-node-output");
+        var node = new NodeProcess(id, builder.start(), log);
+        Thread reader = new Thread(node::readOutput, "demo-node-output");
         reader.setDaemon(true);
         reader.start();
+        return node;
+    }
+
+    void awaitReady() throws IOException {
         try {
-            Ports ports = told.get(READY_SECONDS_MAX, TimeUnit.SECONDS);
-            return new NodeProcess(
-                    process, ports, Duration.ofNanos(System.nanoTime() - startedNanos));
+            clientPort.get(READY_SECONDS_MAX, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException notReady) {
-            process.destroyForcibly();
             throw new IOException(
                     "node " + id + " did not start; the last line of its log is: " + tailOf(log));
         } catch (InterruptedException interrupted) {
-            process.destroyForcibly();
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while the node was starting", interrupted);
         }
     }
 
-    private static List<String> commandLine(int id, Path dataDir, String join) {
+    private static List<String> commandLine(int id, Path dataDir, List<String> flags) {
         var command = new ArrayList<String>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of("-Xmx256m", "-cp", System.getProperty("java.class.path")));
+        command.addAll(jvmOptions(ManagementFactory.getRuntimeMXBean().getInputArguments()));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path")));
         command.addAll(List.of("io.walrus.node.NodeMain", "node"));
         command.addAll(List.of("--node-id", Integer.toString(id)));
         command.addAll(List.of("--data-dir", dataDir.toString()));
-        command.addAll(List.of("--client-port", "0", "--raft-port", "0", "--warm-up", "0"));
-        if (!join.isEmpty()) {
-            command.addAll(List.of("--join", join));
-        }
+        command.addAll(List.of("--client-port", "0", "--warm-up", "0"));
+        command.addAll(flags);
         return command;
     }
 
-    private static void readOutput(Process process, CompletableFuture<Ports> told) {
-        int clientPort = 0;
+    /**
+     * The nodes share the processors and run for seconds, which is too short for the optimizing
+     * compiler or a concurrent collector to pay off.
+     *
+     * @param own the options of this JVM, which the nodes may inherit through the environment
+     */
+    private static List<String> jvmOptions(List<String> own) {
+        var options =
+                new ArrayList<>(List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"));
+        // A JVM does not start if two collectors are selected.
+        if (own.stream().noneMatch(option -> option.matches(".*\\+(Use\\w+GC|AggressiveHeap)"))) {
+            options.add("-XX:+UseSerialGC");
+        }
+        // The default would cause full collections while the classes are loaded.
+        options.add("-XX:MetaspaceSize=128m");
+        return options;
+    }
+
+    private void readOutput() {
         try (var lines =
                 new BufferedReader(
                         new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
             String line;
             while ((line = lines.readLine()) != null) {
                 Matcher clients = CLIENTS.matcher(line);
-                Matcher raft = RAFT.matcher(line);
                 if (clients.matches()) {
-                    clientPort = Integer.parseInt(clients.group(2));
-                } else if (raft.matches()) {
-                    told.complete(new Ports(clientPort, Integer.parseInt(raft.group(2))));
+                    clientPort.complete(Integer.parseInt(clients.group(2)));
                 }
             }
         } catch (IOException killed) {
             // the pipe of a killed process ends in whatever way
         }
-        told.completeExceptionally(new IOException("the node exited before it was ready"));
+        clientPort.completeExceptionally(new IOException("the node exited before it was ready"));
     }
 
     private static String tailOf(Path log) throws IOException {
@@ -112,19 +117,11 @@ final class NodeProcess implements AutoCloseable {
     }
 
     int clientPort() {
-        return ports.client();
-    }
-
-    int raftPort() {
-        return ports.raft();
+        return clientPort.join();
     }
 
     long pid() {
         return process.pid();
-    }
-
-    Duration readyAfter() {
-        return readyAfter;
     }
 
     /** SIGKILL: no shutdown hook, no flush; waits until the process is gone. */
