@@ -2,9 +2,8 @@ package io.walrus.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.ManualPage;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -12,32 +11,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The page that describes the wire says what the code does. */
 class ProtocolPageTest {
 
-    private static final Path PAGE =
-            Path.of(System.getProperty("walrus.root", ".."), "node", "docs", "protocol.md");
-
     @ParameterizedTest
     @EnumSource(Verb.class)
-    void everyVerbIsOnThePage(Verb verb) throws IOException {
-        assertThat(page()).contains("| `" + verb.usage() + "` |");
-    }
+    void everyVerbIsOnOneOfTheTwoPages(Verb verb) throws IOException {
+        String peers = ManualPage.at("node/docs/peer-protocol.md").text();
 
-    @ParameterizedTest
-    @EnumSource(ErrorCode.class)
-    void everyErrorCodeIsOnThePageWithItsTwoAnswers(ErrorCode code) throws IOException {
-        if (code == ErrorCode.UNRECOGNISED) {
-            assertThat(page()).doesNotContain(code.name());
-            return;
-        }
-        String happened = code.mayHaveHappened() ? "**yes**" : "no";
-        assertThat(page())
-                .containsPattern(
-                        "\\| `"
-                                + code
-                                + "` \\|[^|]+\\| "
-                                + (code.mayRetry() ? "yes" : "no")
-                                + " \\| "
-                                + happened.replace("*", "\\*")
-                                + " \\|");
+        assertThat(page() + peers).containsOnlyOnce("| `" + verb.usage() + "` |");
     }
 
     @ParameterizedTest
@@ -61,6 +40,6 @@ class ProtocolPageTest {
     }
 
     private static String page() throws IOException {
-        return Files.readString(PAGE);
+        return ManualPage.at("node/docs/protocol.md").text();
     }
 }

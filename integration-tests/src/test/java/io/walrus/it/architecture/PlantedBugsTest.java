@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.walrus.testing.ManualPage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -77,20 +77,21 @@ final class PlantedBugsTest {
     }
 
     @Test
-    void everyPromiseHasAPlantedBug() throws IOException {
-        String page = Files.readString(ROOT.resolve("node/docs/guarantees.md"));
+    void everyPromiseHasAPlantedBugThatItsTestCatches() throws IOException {
+        String page = ManualPage.at("node/docs/promises.md").text();
         List<String> promises =
-                Pattern.compile("(?m)(?<=^\\| )[A-Z]\\w+(?= \\|)")
-                        .matcher(page.substring(page.indexOf("## The promises")))
+                Pattern.compile("(?m)^\\| ([A-Z]\\w+) \\|.*\\| (.*) \\|$")
+                        .matcher(page.substring(page.indexOf("|---")))
                         .results()
-                        .map(MatchResult::group)
+                        .map(row -> row.group(1) + " " + row.group(2))
                         .toList();
         List<String> planted = new ArrayList<>();
         for (Path patch : patches()) {
-            planted.add(headerOf(patch).group("promise"));
+            Matcher header = headerOf(patch);
+            planted.add(header.group("promise") + " `" + header.group("type") + "`");
         }
 
-        assertThat(promises).contains("SingleWriter").isSubsetOf(planted);
+        assertThat(promises).anyMatch(row -> row.startsWith("SingleWriter ")).isSubsetOf(planted);
     }
 
     /** The build needs only a JDK and Maven, so the check is skipped where git is missing. */

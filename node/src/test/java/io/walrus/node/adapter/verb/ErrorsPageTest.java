@@ -3,28 +3,31 @@ package io.walrus.node.adapter.verb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.protocol.ErrorCode;
+import io.walrus.testing.ManualPage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The troubleshooting page says what to do about every error. */
+/** The manual explains every error, and says whether a client may retry it. */
 class ErrorsPageTest {
 
-    private static String page() throws IOException {
-        return Files.readString(
-                Path.of(System.getProperty("walrus.root", ".."))
-                        .resolve("node/docs/troubleshooting.md"));
-    }
-
     @Test
-    void everyErrorThatANodeAnswersIsExplained() throws IOException {
-        String page = page();
-        String table = page.substring(page.indexOf("## Error codes"));
+    void everyErrorThatANodeAnswersIsExplainedWithItsOutcome() throws IOException {
+        String page = ManualPage.at("node/docs/errors.md").text();
 
+        assertThat(page).doesNotContain(ErrorCode.UNRECOGNISED.name());
         assertThat(ErrorCode.values())
                 .filteredOn(code -> code != ErrorCode.UNRECOGNISED)
-                .allSatisfy(code -> assertThat(table).contains("`" + code.name() + "`"));
+                .allSatisfy(code -> assertThat(page).contains("| " + firstCell(code) + " |"));
+    }
+
+    private static String firstCell(ErrorCode code) {
+        return "`"
+                + code
+                + "`"
+                + (code.mayRetry() ? " (retriable)" : "")
+                + (code.mayHaveHappened() ? " (uncertain)" : "");
     }
 
     @Test

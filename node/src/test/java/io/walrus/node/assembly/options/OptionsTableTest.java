@@ -1,23 +1,34 @@
 package io.walrus.node.assembly.options;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import io.walrus.testing.ManualPage;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The documentation has the table of options as the rows of {@link NodeOption} make it. */
+/** Generates the manual's table of options from {@link NodeOption}. */
 class OptionsTableTest {
 
-    private static final Path PAGE =
-            Path.of(System.getProperty("walrus.root", ".."), "node", "docs", "configuration.md");
-
     @Test
-    void tableInTheDocumentationIsThatOfTheRows() throws IOException {
-        String expected = OptionsTable.text();
-        assertThat(OptionsTable.in(Files.readString(PAGE)))
-                .as("the table in %s; it must be:%n%s", PAGE, expected)
-                .isEqualTo(expected);
+    void manualListsEveryOption() throws IOException {
+        ManualPage.at("node/docs/configuration.md")
+                .checkTable(
+                        "options",
+                        List.of("Key, flags and variables", "Default", "Meaning"),
+                        Stream.of(NodeOption.values()).map(OptionsTableTest::row));
+    }
+
+    private static List<String> row(NodeOption option) {
+        var names = new ArrayList<>(List.of(option.key()));
+        names.addAll(option.flags());
+        names.addAll(option.variables());
+
+        String shown = option.shownDefault();
+        boolean isLiteral = !shown.isEmpty() && shown.equals(option.byDefault());
+        return List.of(
+                ManualPage.code(names.stream()),
+                isLiteral ? "`" + shown + "`" : shown,
+                option.text());
     }
 }

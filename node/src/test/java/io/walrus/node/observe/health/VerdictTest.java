@@ -11,12 +11,12 @@ import io.walrus.node.observe.metrics.NodeMetrics;
 import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.HealthStatus;
 import io.walrus.report.ReportJson;
+import io.walrus.testing.ManualPage;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** How reports become a verdict, and how that is shown. The simulation covers the causes. */
@@ -81,19 +81,22 @@ final class VerdictTest {
 
     @Test
     void docsListEveryCodeWithItsVerdictAndExitCode() throws IOException {
-        String page =
-                Files.readString(
-                        Path.of(System.getProperty("walrus.root", ".."), "node/docs/metrics.md"));
+        ManualPage.at("node/docs/metrics.md")
+                .checkTable(
+                        "health",
+                        List.of("Reason", "Verdict", "Exit code", "Cause"),
+                        Stream.of(HealthCode.values()).map(VerdictTest::row));
         for (HealthCode code : HealthCode.values()) {
-            assertThat(page)
-                    .contains(
-                            "| `%s` | %s | %d |"
-                                    .formatted(
-                                            code.label(),
-                                            code.status().label(),
-                                            code.failsCheck() ? 1 : 0));
             assertThat(HealthReason.of(code, 1).message()).doesNotContain("{");
         }
+    }
+
+    private static List<String> row(HealthCode code) {
+        return List.of(
+                "`" + code.label() + "`",
+                code.status().label(),
+                code.failsCheck() ? "1" : "0",
+                code.problem().replace("{node}", "X").replaceAll("\\{N (\\w+)}", "N $1s"));
     }
 
     @Test

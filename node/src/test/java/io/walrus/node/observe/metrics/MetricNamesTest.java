@@ -7,15 +7,15 @@ import io.walrus.node.observe.health.FakeNodeStatus;
 import io.walrus.node.observe.status.ReaderLags;
 import io.walrus.protocol.KafkaLag;
 import io.walrus.report.GroupReport;
+import io.walrus.testing.ManualPage;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The declared metrics are the served ones and the documented ones. */
@@ -23,8 +23,11 @@ class MetricNamesTest {
 
     @Test
     void thePageOfMetricsShowsEveryMetricAsDeclared() throws IOException {
-        Path page = Path.of(System.getProperty("walrus.root", ".."), "node", "docs", "metrics.md");
-        assertThat(Files.readString(page)).contains(table());
+        ManualPage.at("node/docs/metrics.md")
+                .checkTable(
+                        "metrics",
+                        List.of("Metric", "Type", "Meaning"),
+                        Stream.of(MetricName.values()).map(MetricNamesTest::row));
     }
 
     @Test
@@ -61,17 +64,8 @@ class MetricNamesTest {
         assertThat(served).isEqualTo(declared);
     }
 
-    /** The page's table, one row for each metric. */
-    private static String table() {
-        var table = new StringBuilder("| metric | type | description |\n|---|---|---|\n");
-        for (MetricName metric : MetricName.values()) {
-            table.append(
-                    "| `%s` | %s | %s |%n"
-                            .formatted(
-                                    metric.exposed(),
-                                    metric.type.name().toLowerCase(Locale.ROOT),
-                                    metric.help));
-        }
-        return table.toString();
+    private static List<String> row(MetricName metric) {
+        String type = metric.type.name().toLowerCase(Locale.ROOT);
+        return List.of("`" + metric.exposed() + "`", type, metric.help);
     }
 }
