@@ -8,6 +8,7 @@ import io.walrus.testing.Effort;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.LogPaths;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -96,6 +97,33 @@ final class TailFileOnFullDiskTest {
         }
         // One write for the sync, and one for the buffer that has filled up.
         assertThat(writes).hasValue(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {40_000, 131_000})
+    void mediumFramesAreBufferedAndSurviveAKillOnAFullDisk(int bytes) {
+        // The next frame of 131,000 bytes ends just after a round position, and gets a large
+        // buffer.
+        append(80_000);
+        append(bytes);
+        log.disk.leaveRoom(0);
+        int before = acked.size();
+        boolean hasRoom = true;
+        while (hasRoom) {
+            hasRoom = tryAppend(bytes);
+        }
+        assertThat(acked).hasSizeGreaterThan(before);
+        assertThat(
+                        new String(
+                                        log.disk.files().get(log.lastFile()),
+                                        StandardCharsets.ISO_8859_1)
+                                .contains(acked.get(acked.size() - 1)))
+                .isFalse();
+        assertAllAreThere();
+
+        log.killAndOpen();
+
+        assertAllAreThere();
     }
 
     @Test

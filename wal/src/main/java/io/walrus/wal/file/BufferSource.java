@@ -18,6 +18,9 @@ interface BufferSource {
 
     int ENLARGED_FROM_FILE_BYTES = 1 << 20;
 
+    /** The largest frame that an enlarged tail file takes. */
+    int TAIL_FRAME_BYTES_MAX = 128 << 10;
+
     /** A buffer up to this size stays in the processor's cache. */
     int CACHED_BYTES = 64 << 10;
 

@@ -30,7 +30,10 @@ final class TailBuffers implements BufferSource {
     @Override
     public @Nullable WriteBuffer next(int position, int frameBytes, FileIo.Ends ends) {
         int usualBytes = BufferSource.usualBytesFor(fileBytes);
-        if (frameBytes > usualBytes || wasRefused) {
+        boolean needsEnlarged = frameBytes > usualBytes;
+        if (wasRefused
+                || frameBytes > TAIL_FRAME_BYTES_MAX
+                || (needsEnlarged && tail == null && !mayEnlarge())) {
             return null;
         }
         if (tail == null) {
@@ -40,12 +43,19 @@ final class TailBuffers implements BufferSource {
             wasRefused = true;
             return null;
         }
+        if (needsEnlarged && !tail.isEnlarged()) {
+            return null;
+        }
         beganNanos = System.nanoTime();
 
         return tail.begin(
                 position,
                 ends.nextOffset(),
                 tail.isEnlarged() ? enlargedBytesAt(position, frameBytes) : usualBytes);
+    }
+
+    private boolean mayEnlarge() {
+        return fileBytes >= ENLARGED_FROM_FILE_BYTES && tails.hasPlenty();
     }
 
     /** Linux caches an aligned write in one piece, which takes less time than many small ones. */

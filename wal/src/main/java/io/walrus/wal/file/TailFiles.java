@@ -24,11 +24,11 @@ public final class TailFiles {
     private static final int SLOTS_MAX = 1024;
 
     /** Buffers are enlarged only while all that are in use take less than this. */
-    private static final int PLENTY_BYTES = 9 << 20;
+    private static final int PLENTY_BYTES = 12 << 20;
 
     /** An enlarged buffer ends at a round position, but starts up to one frame before the last. */
     private static final int ENLARGED_BYTES =
-            BufferSource.ENLARGED_BYTES + BufferSource.USUAL_BYTES_MAX;
+            BufferSource.ENLARGED_BYTES + BufferSource.TAIL_FRAME_BYTES_MAX;
 
     /** The frames may also occupy parts of two more blocks, and the file system's metadata. */
     private static final int BALLAST_BYTES = ENLARGED_BYTES + 4 * Disk.BLOCK_BYTES;
@@ -51,7 +51,7 @@ public final class TailFiles {
      * @throws IOException if the disk refuses another one; nothing is left of it
      */
     synchronized @Nullable TailFile acquire(boolean prefersEnlarged) throws IOException {
-        boolean isEnlarged = prefersEnlarged && usedBytes + ENLARGED_BYTES <= PLENTY_BYTES;
+        boolean isEnlarged = prefersEnlarged && hasPlenty();
         TailFile slot =
                 free.stream()
                         .filter(one -> one.isEnlarged() == isEnlarged)
@@ -66,6 +66,11 @@ public final class TailFiles {
         }
         usedBytes += bufferBytes(isEnlarged);
         return slot;
+    }
+
+    /** Whether another buffer may be enlarged. */
+    synchronized boolean hasPlenty() {
+        return usedBytes + ENLARGED_BYTES <= PLENTY_BYTES;
     }
 
     private static int bufferBytes(boolean isEnlarged) {

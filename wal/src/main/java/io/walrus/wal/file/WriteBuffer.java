@@ -79,7 +79,7 @@ final class WriteBuffer {
 
     /** Like {@link #unwritten}, with zeros up to the end of the buffer if that is near. */
     ByteBuffer unwrittenToEnd() {
-        if (capacity() - filled > BufferSource.USUAL_BYTES_MAX) {
+        if (capacity() - filled > BufferSource.TAIL_FRAME_BYTES_MAX) {
             return unwritten();
         }
         for (int at = FrameFormat.padded(filled); at < capacity(); at += Long.BYTES) {
