@@ -49,6 +49,35 @@ final class WrittenOnceTest {
         assertThat(log.textsAfter(log.disk.processCrash())).isEqualTo(log.acked);
     }
 
+    @Test
+    void mediumFramesOfOneGroupTakeOneWriteEachAndSurviveAPowerCutInTheJournal() {
+        var log = new Log(EACH).inLargeFile();
+        List<Path> writes = log.recordWrites("streams");
+
+        assertThat(
+                        log.commit(
+                                Stream.of("a", "b", "c")
+                                        .map(letter -> log.submit(letter.repeat(40_000)))
+                                        .toList()))
+                .isTrue();
+
+        assertThat(writes).hasSize(3);
+        assertThat(log.textsAfter(log.disk.crash(1))).isEqualTo(log.acked);
+    }
+
+    @Test
+    void mediumFrameThatAFullDiskRefusesLeavesNoTrace() {
+        var log = new Log(EACH).inLargeFile();
+        log.append("a".repeat(40_000));
+        log.disk.leaveRoom(20_000);
+
+        assertThat(log.refusalOf("b".repeat(100_000))).isEqualTo(Kind.FULL);
+
+        log.disk.leaveRoom(100 << 20);
+        log.append("c".repeat(40_000));
+        assertThat(log.textsAfter(log.disk.crash(1))).isEqualTo(log.acked);
+    }
+
     /** The end of the frame is zeros, so its start alone would pass the checksum. */
     @ParameterizedTest(name = "{index}")
     @MethodSource("buffered")
@@ -182,12 +211,15 @@ final class WrittenOnceTest {
             List<CompletableFuture<String>> group = new ArrayList<>();
             for (int n = 0; n < 80; n++) {
                 String text = n + "g".repeat(n % 2 == 0 ? 1_000 : 60_000);
-                group.add(
-                        wal.appendAsync("t", Setups.buffer(text))
-                                .thenApply(offset -> text)
-                                .toCompletableFuture());
+                group.add(submit(text));
             }
             return group;
+        }
+
+        CompletableFuture<String> submit(String text) {
+            return wal.appendAsync("t", Setups.buffer(text))
+                    .thenApply(offset -> text)
+                    .toCompletableFuture();
         }
 
         /** Returns whether the group was acknowledged. */

@@ -15,7 +15,7 @@ import java.nio.ByteBuffer;
  *
  * <p>Writing a page through a mapping costs a page fault, and at the next sync an interrupt on
  * every other processor. Writing the buffer through the file handle costs neither. If there is no
- * memory for a buffer, frames go through the mapping. Very large frames bypass both; see {@link
+ * memory for a buffer, frames go through the mapping. Large frames bypass both; see {@link
  * WriteThrough}.
  *
  * <p>If the buffer {@linkplain #holdsSpace holds space}, the file is not filled first, so a full
@@ -111,7 +111,7 @@ public final class BufferedFileIo implements FileIo {
 
     @Override
     public boolean writesThrough(int length) {
-        return buffer == null && through.takes(length);
+        return buffer == null && through.takes(length, source instanceof JournaledBuffers);
     }
 
     @Override

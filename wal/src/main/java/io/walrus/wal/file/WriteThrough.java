@@ -31,11 +31,16 @@ final class WriteThrough {
     }
 
     /**
-     * The journal would need a copy of a smaller frame. Such frames also gain nothing, because
-     * Linux caches small writes in small pieces, which costs more than filling a large range.
+     * Linux caches small writes in small pieces, which costs more than filling a large range. A
+     * frame of medium size therefore gains only in a journaled log, where it would need a copy for
+     * the journal, and each sync would have to protect the pages of the mapping again.
      */
-    boolean takes(int frameBytes) {
-        return !JournalRecord.holds(frameBytes) && frameBytes <= FRAME_BYTES_MAX && !wasRefused;
+    boolean takes(int frameBytes, boolean isJournaled) {
+        boolean gains =
+                isJournaled
+                        ? frameBytes > BufferSource.USUAL_BYTES_MAX
+                        : !JournalRecord.holds(frameBytes);
+        return gains && frameBytes <= FRAME_BYTES_MAX && !wasRefused;
     }
 
     /** See {@link FileIo#writeThrough}. */

@@ -32,6 +32,9 @@ public final class PendingCommit {
 
     public int at;
 
+    /** Whether {@link #frame} is borrowed until this commit is settled. */
+    boolean holdsScratch;
+
     /** Null unless a shared log may add further frames to this commit. */
     public FrameRun run;
 
@@ -92,6 +95,10 @@ public final class PendingCommit {
 
     /** Records the result, null for success, and wakes the waiting thread. */
     public void settle(WalException failed) {
+        if (holdsScratch) {
+            holdsScratch = false;
+            stream.returnScratch(frame);
+        }
         failure = failed;
         settled = true;
         if (asleep) {

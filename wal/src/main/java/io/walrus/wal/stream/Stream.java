@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One stream of entries: its writer, and the state that readers see.
@@ -59,6 +60,9 @@ public final class Stream implements FileIo.Ends {
 
     private ByteBuffer viewed;
     private ByteBuffer view;
+
+    /** The memory of the frame that was just written through, if the journal has yet to copy it. */
+    private @Nullable ByteBuffer keptScratch;
 
     /** The latest commit of a shared log. */
     private FrameRun run;
@@ -364,12 +368,21 @@ public final class Stream implements FileIo.Ends {
 
             encode(file, body, millis, scratch, 0);
             file.writeThrough(scratch.limit(frameBytes));
+            if (engine.acks().isJournaled() && JournalRecord.holds(frameBytes)) {
+                keptScratch = scratch;
+            }
             return true;
         } catch (WalException refused) {
             throw observed(refused);
         } finally {
-            engine.files().returnScratch(scratch);
+            if (keptScratch == null) {
+                returnScratch(scratch);
+            }
         }
+    }
+
+    void returnScratch(ByteBuffer scratch) {
+        engine.files().returnScratch(scratch);
     }
 
     private void encode(StreamFile file, FrameBody body, long millis, ByteBuffer to, int at) {
@@ -438,7 +451,12 @@ public final class Stream implements FileIo.Ends {
         pending.at = file.bytes().index(pending.position);
         if (file.bytes().keepsReservedBytes()) {
             pending.frame = viewed;
-        } else if (JournalRecord.holds(frameBytes)) {
+        } else if (keptScratch != null) {
+            pending.frame = keptScratch;
+            pending.at = 0;
+            pending.holdsScratch = true;
+            keptScratch = null;
+        } else if (engine.acks().isJournaled() && JournalRecord.holds(frameBytes)) {
             pending.frame =
                     LittleEndian.allocate(frameBytes).put(0, viewed, pending.at, frameBytes);
             pending.at = 0;
