@@ -1,6 +1,8 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,32 +14,41 @@ final class RepeatedPut {
     private String lastSeen = "";
     private String topic = "";
 
-    /** The verb and the topic, each followed by a space; null until a topic has been repeated. */
-    private @Nullable Buffer prefix;
+    /** The length of the verb and the topic, each with a space; 0 until a topic is repeated. */
+    private int prefixBytes;
+
+    /** That prefix, with zeros at the end of its last word. */
+    private long[] words = {};
 
     /** Reports a valid PUT that {@link #parse} did not recognize. */
     void saw(String name) {
-        if (name.equals(lastSeen)) {
+        if (name.equals(lastSeen) && !name.equals(topic)) {
             topic = name;
-            prefix = Buffer.buffer(Verb.PUT + " " + name + " ");
+            byte[] prefix = (Verb.PUT + " " + name + " ").getBytes(StandardCharsets.US_ASCII);
+            prefixBytes = prefix.length;
+            words = new long[(prefixBytes + Long.BYTES - 1) / Long.BYTES];
+            ByteBuffer.allocate(words.length * Long.BYTES).put(0, prefix).asLongBuffer().get(words);
         }
         lastSeen = name;
     }
 
-    /** Returns null unless the bytes in {@code [start, end)} are a PUT to the repeated topic. */
+    /**
+     * Returns the PUT to the repeated topic in {@code [start, end)}, or null if the bytes are
+     * another request, or too few to compare.
+     */
     Command.@Nullable Put parse(Buffer bytes, int start, int end) {
-        Buffer expected = prefix;
-        if (expected == null || end - start < expected.length()) {
+        int last = words.length - 1;
+        if (last < 0 || end - start < words.length * Long.BYTES) {
             return null;
         }
-        int length = expected.length();
-        int at = 0;
-        while (length - at >= Long.BYTES && bytes.getLong(start + at) == expected.getLong(at)) {
-            at += Long.BYTES;
+        for (int i = 0; i < last; i++) {
+            if (bytes.getLong(start + i * Long.BYTES) != words[i]) {
+                return null;
+            }
         }
-        while (at < length && bytes.getByte(start + at) == expected.getByte(at)) {
-            at++;
-        }
-        return at == length ? new Command.Put(topic, bytes.slice(start + length, end)) : null;
+        int payloadBits = Byte.SIZE * (words.length * Long.BYTES - prefixBytes);
+        return (bytes.getLong(start + last * Long.BYTES) ^ words[last]) >>> payloadBits == 0
+                ? new Command.Put(topic, bytes.slice(start + prefixBytes, end))
+                : null;
     }
 }

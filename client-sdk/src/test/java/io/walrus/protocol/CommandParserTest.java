@@ -65,6 +65,10 @@ class CommandParserTest {
                         "PUT Orders-2026 a",
                         "PUT orders-2026@1 a",
                         "GET orders-2026 a",
+                        "PUT orders-20 abcdefgh",
+                        "PUT orders-201 abcdefgh",
+                        "PUT orders-20 \0\0\0",
+                        "PUT orders-20 ",
                         "PUT t a");
         var parser = new CommandParser();
         for (String repeated : bodies) {
