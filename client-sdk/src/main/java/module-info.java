@@ -55,6 +55,7 @@ module io.walrus.client {
     // This is not part of the API. A qualified export would not reach a node on the class path.
     exports io.walrus.internal;
     exports io.walrus.internal.store;
+    exports io.walrus.internal.wire;
 
     opens io.walrus.cli.access to
             info.picocli;

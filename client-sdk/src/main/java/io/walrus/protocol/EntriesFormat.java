@@ -1,6 +1,7 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.EncodedEntries;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -20,10 +21,7 @@ final class EntriesFormat {
     private EntriesFormat() {}
 
     static void append(Buffer out, List<Buffer> entries) {
-        for (Buffer entry : entries) {
-            out.appendIntLE(entry.length());
-            out.appendBuffer(entry);
-        }
+        EncodedEntries.append(out, entries);
     }
 
     /**

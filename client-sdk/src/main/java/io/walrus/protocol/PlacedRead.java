@@ -1,7 +1,7 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
-import java.util.ArrayList;
+import io.walrus.internal.wire.EncodedEntries;
 import java.util.List;
 
 /**
@@ -36,10 +36,9 @@ public record PlacedRead(String topic, int segment, long offset, int maxBytes)
     /** Returns a reply with records in the layout above. */
     public static Reply.Batch reply(
             int nextSegment, long nextOffset, long missed, List<Buffer> records) {
-        var entries = new ArrayList<Buffer>(1 + records.size());
-        entries.add(Buffer.buffer(Long.BYTES).appendLong(missed));
-        entries.addAll(records);
-        return new Reply.Batch(nextSegment, nextOffset, entries);
+        var entries = new EncodedEntries.Builder();
+        entries.add(Buffer.buffer(Long.BYTES).appendLong(missed)).addAll(records);
+        return new Reply.Batch(nextSegment, nextOffset, entries.build());
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.EncodedEntries;
 import java.util.List;
 
 /** The reply to a request. {@code toString} never includes payloads. */
@@ -63,7 +64,7 @@ public sealed interface Reply {
     /** The reply {@code OK <count> <entries>}, for requests such as GETB and TAKE. */
     record Entries(List<Buffer> entries) implements Reply {
         public Entries {
-            entries = List.copyOf(entries);
+            entries = EncodedEntries.unmodifiable(entries);
         }
 
         @Override
@@ -79,7 +80,7 @@ public sealed interface Reply {
      */
     record Batch(int nextSegment, long nextOffset, List<Buffer> entries) implements Reply {
         public Batch {
-            entries = List.copyOf(entries);
+            entries = EncodedEntries.unmodifiable(entries);
         }
 
         @Override

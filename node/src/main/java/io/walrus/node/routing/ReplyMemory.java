@@ -1,6 +1,7 @@
 package io.walrus.node.routing;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.EncodedEntries;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.NodeMemory.Use;
@@ -42,12 +43,8 @@ public final class ReplyMemory {
         if (reply instanceof Reply.Json json) {
             return json.text().length();
         }
-        long bytes = 0;
         List<Buffer> entries = entriesOf(reply);
-        for (int i = 0; i < entries.size(); i++) {
-            bytes += ENTRY_OVERHEAD_BYTES + entries.get(i).length();
-        }
-        return bytes;
+        return (long) ENTRY_OVERHEAD_BYTES * entries.size() + EncodedEntries.bytesOf(entries);
     }
 
     /**
@@ -158,7 +155,7 @@ public final class ReplyMemory {
             List<Buffer> entries = entriesOf(reply);
             long largest = 0;
             for (int i = 0; i < Math.min(2, entries.size()); i++) {
-                largest = Math.max(largest, entries.get(i).length());
+                largest = Math.max(largest, EncodedEntries.lengthAt(entries, i));
             }
             memory.noteEntry(largest);
             // Many readers may meet an unexpectedly large entry at once, and must then take turns.

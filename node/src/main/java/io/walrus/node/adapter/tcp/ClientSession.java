@@ -1,6 +1,7 @@
 package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
@@ -45,6 +46,9 @@ final class ClientSession {
 
     /** Enough for the frame of a reply without its entries, unless it is an error. */
     private static final int REPLY_BYTES = 24;
+
+    /** Replies of this size are built in direct memory, unless they would have to queue there. */
+    private static final int DIRECT_REPLY_BYTES_MIN = 16 << 10;
 
     /** Each read becomes one write to the log and to each replica, so larger reads cost less. */
     private static final int LARGE_READ_BYTES = 256 << 10;
@@ -342,9 +346,16 @@ final class ClientSession {
             return;
         }
         long readyBytes = unanswered.element().readyReplyBytes();
+        int capacity = (int) readyBytes + REPLY_BYTES * unanswered.element().readyCount();
+        if (readyBytes < DIRECT_REPLY_BYTES_MIN || socket.writeQueueFull()) {
+            sendReady(Buffer.buffer(capacity), readyBytes);
+        } else {
+            channel.withDirectBuffer(capacity, out -> sendReady(out, readyBytes));
+        }
+    }
+
+    private Future<Void> sendReady(Buffer out, long readyBytes) {
         long writtenReplyBytes = 0;
-        Buffer out =
-                Buffer.buffer((int) readyBytes + REPLY_BYTES * unanswered.element().readyCount());
         boolean last = false;
         RequestBatch batch;
         while (!last && (batch = unanswered.peek()) != null) {
@@ -358,18 +369,19 @@ final class ClientSession {
             inFlightBytes -= batch.bytes;
             requestMemoryBytes -= batch.release();
         }
-        send(out);
+        Future<Void> sent = send(out);
         replies.remove(writtenReplyBytes);
         if (last) {
             closeAfterReply();
         }
+        return sent;
     }
 
-    private void send(Buffer out) {
+    private Future<Void> send(Buffer out) {
         int bytes = out.length();
         unsentBytes += bytes;
         replies.add(bytes);
-        socket.write(out)
+        return socket.write(out)
                 .onComplete(
                         sent -> {
                             OutOfMemory.check(sent.cause());

@@ -7,6 +7,9 @@ import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
 import io.walrus.internal.KeepAlive;
@@ -16,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * The Netty channel behind a socket. Going through Vert.x would copy each request and each reply
@@ -71,6 +75,21 @@ public final class NettyChannel implements ClientSocket {
                                         AdaptiveRecvByteBufAllocator.DEFAULT_INITIAL,
                                         bytesMax)
                                 .maxMessagesPerRead(4));
+    }
+
+    /**
+     * Lends a direct buffer, which the socket sends without another copy, until its write has
+     * ended. Vert.x keeps Netty from releasing it.
+     */
+    void withDirectBuffer(int initialBytes, Function<Buffer, Future<Void>> write) {
+        ByteBuf memory = netty.alloc().ioBuffer(initialBytes);
+        try {
+            write.apply(BufferInternal.buffer(memory)).onComplete(ended -> memory.release());
+        } catch (RuntimeException | Error thrown) {
+            // The write may have started, and must not send memory that has been reused.
+            netty.close().addListener(closed -> memory.release());
+            throw thrown;
+        }
     }
 
     /**

@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.BatchCodec;
 import io.walrus.internal.PlacedBatch;
 import io.walrus.internal.WholeBatch;
+import io.walrus.internal.wire.EncodedEntries;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentPart;
@@ -16,7 +17,6 @@ import io.walrus.node.storage.read.RecordSink;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.StoredRecord;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -35,7 +35,12 @@ public final class EntryCollector implements RecordSink {
 
     private final int bytesMax;
     private final Reach reach;
-    private final List<Buffer> entries = new ArrayList<>();
+    private final EncodedEntries.Builder entries = new EncodedEntries.Builder();
+
+    /** The fields that precede the stored bytes of the current entry. */
+    private final byte[] headBytes = new byte[Long.BYTES + StoredRecord.PREFIX_BYTES + 1];
+
+    private final ByteBuffer head = ByteBuffer.wrap(headBytes);
     private long[] offsets;
     private long bytes;
     private boolean hasBatches;
@@ -160,7 +165,8 @@ public final class EntryCollector implements RecordSink {
                 || (count > 0 && (!hasRoomFor(1, length) || exceedsTarget(length)))) {
             return false;
         }
-        add(copy(offset, appendedMillis, stored, body), offset, 1, length);
+        copy(offset, appendedMillis, stored, body);
+        added(offset, 1, length);
         compressedBytes += length;
         end = offset + 1;
         return true;
@@ -184,11 +190,8 @@ public final class EntryCollector implements RecordSink {
                 || (!mayExceedTarget && exceedsTarget(batch.encodedBytes()))) {
             return count == 0 ? Choice.EXPAND : Choice.STOP;
         }
-        add(
-                new PlacedBatch(offset, appendedMillis, topicOffsetOf(offset), batch).encode(),
-                offset,
-                batch.count(),
-                length);
+        entries.add(new PlacedBatch(offset, appendedMillis, topicOffsetOf(offset), batch).encode());
+        added(offset, batch.count(), length);
         end = offset + batch.offsetCount();
         compressedBytes += batch.encodedBytes();
         hasBatches = true;
@@ -224,13 +227,12 @@ public final class EntryCollector implements RecordSink {
                 && count + moreEntries <= countMax;
     }
 
-    private void add(Buffer entry, long offset, int moreEntries, int moreBytes) {
-        int index = entries.size();
+    private void added(long offset, int moreEntries, int moreBytes) {
+        int index = entries.size() - 1;
         if (index == offsets.length) {
             offsets = Arrays.copyOf(offsets, Math.min(entriesMax, 4 * index));
         }
         offsets[index] = offset;
-        entries.add(entry);
         count += moreEntries;
         bytes += moreBytes;
     }
@@ -275,7 +277,7 @@ public final class EntryCollector implements RecordSink {
 
     /** The entries so far, without their places. */
     public List<Buffer> entries() {
-        return entries;
+        return entries.build();
     }
 
     /** Returns the entries of the read that began at that place and had that result. */
@@ -284,37 +286,34 @@ public final class EntryCollector implements RecordSink {
         if (part != null && next.segment() != part.number()) {
             next = new CursorPosition(part.number(), part.count().orElseThrow());
         }
-        if (reach == Reach.CONSECUTIVE && !entries.isEmpty()) {
+        if (reach == Reach.CONSECUTIVE && entries.size() > 0) {
             next = new CursorPosition(next.segment(), end);
         }
         return new ReadBatch(
                 from,
-                entries,
+                entries(),
                 offsets,
                 next,
                 next.equals(result.next()) ? result.stop() : Stop.LIMIT);
     }
 
-    private Buffer copy(long offset, long appendedMillis, ByteBuffer stored, int body) {
+    private void copy(long offset, long appendedMillis, ByteBuffer stored, int body) {
         boolean isWhole = hasTopicOffsets();
-        int start = isWhole ? body : EntryHeader.payloadStart(stored, body);
-        int length = stored.limit() - start;
-        Buffer entry =
-                switch (form) {
-                    case PAYLOAD -> Buffer.buffer(length);
-                    case TIMED -> Buffer.buffer(Long.BYTES + length).appendLong(appendedMillis);
-                    case RECORD -> Buffer.buffer(StoredRecord.PREFIX_BYTES + 1 + length);
-                    case PLACED ->
-                            Buffer.buffer(Long.BYTES + StoredRecord.PREFIX_BYTES + 1 + length)
-                                    .appendLong(offset);
-                };
+        head.clear();
+        if (form == EntryForm.PLACED) {
+            head.putLong(offset);
+        }
+        if (form != EntryForm.PAYLOAD) {
+            head.putLong(appendedMillis);
+        }
         if (isWhole) {
-            entry.appendLong(appendedMillis).appendLong(topicOffsetOf(offset));
+            head.putLong(topicOffsetOf(offset));
             if (!EntryHeader.isRecord(stored)) {
                 // A plain entry is a record without flags.
-                entry.appendByte((byte) 0);
+                head.put((byte) 0);
             }
         }
-        return entry.setBytes(entry.length(), stored.slice(start, length));
+        int start = isWhole ? body : EntryHeader.payloadStart(stored, body);
+        entries.copy(headBytes, head.position(), stored, start);
     }
 }
