@@ -48,7 +48,8 @@ final class ModuleMap {
             internal                : protocol
             text                    :
             internal.store :
-            protocol                :
+            internal.wire           :
+            protocol                : internal.wire
             report                  : protocol
             client                  : internal protocol report
             client.bus              : client internal protocol report
@@ -98,7 +99,7 @@ final class ModuleMap {
             node.operation.wait     : metadata node.routing.peer node.task protocol report
             node                    : metadata metadata.raft metadata.raft.classpath node.assembly.options node.task.logging wal
             node.junit              : client node
-            node.operation.read     : internal metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report
+            node.operation.read     : internal internal.wire metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report
             node.segment.replica    : internal metadata metadata.lease node.routing.peer node.segment node.storage.* node.task protocol report wal
             node.segment.scrub      : metadata metadata.lease node.segment node.segment.replica node.segment.tiering node.storage.* node.task protocol report wal
             node.segment.retention  : metadata metadata.lease node.operation.read node.routing.peer node.segment node.storage.* node.task protocol report
@@ -113,7 +114,7 @@ final class ModuleMap {
             node.operation.kafkagroup : internal metadata node.operation.coordinator node.operation.transaction.participant node.operation.upgrade node.segment node.storage.* node.task protocol report
             node.operation.group    : client internal metadata node.operation.append node.operation.coordinator node.operation.read node.operation.topic node.operation.transaction.participant node.segment node.storage.* node.task protocol report
             node.plane              : client internal metadata node.operation.append node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.segment node.storage.* node.task protocol report
-            node.routing            : client internal metadata metadata.lease node.operation.append node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.operation.wait node.plane node.routing.peer node.segment node.storage.* node.task protocol report
+            node.routing            : client internal internal.wire metadata metadata.lease node.operation.append node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.operation.wait node.plane node.routing.peer node.segment node.storage.* node.task protocol report
             node.operation.transaction : client metadata node.operation.coordinator node.operation.topic node.operation.transaction.participant node.plane node.routing node.segment node.storage.* node.task protocol report
             node.assembly.maintenance : metadata node.operation.append node.operation.backup node.operation.coordinator node.operation.cursor node.operation.group node.operation.transaction.participant node.operation.wait node.plane node.routing node.routing.peer node.segment node.segment.compaction node.segment.replica node.segment.retention node.segment.scrub node.segment.tiering node.storage.* node.task
             node.operation.routed   : client internal metadata metadata.lease node.operation.append node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.read node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.upgrade node.operation.wait node.plane node.routing node.routing.peer node.segment node.segment.retention node.storage.* node.task protocol report
