@@ -34,7 +34,7 @@ enum Part {
     REPLICAS(
             "cluster --rows replicated-durable --first 2",
             "--rounds 3 --seconds 2 --warmup 45 --warm-gib 1",
-            4,
+            6,
             Tool.NATS),
     FAILOVER(
             "topics --failover-only --servers walrus --topics 1,2000 --no-warm-up",

@@ -106,7 +106,7 @@ public final class TieringBench {
             store.environment().forEach(cluster::set);
             long writes = store.writes();
             cluster.start();
-            cluster.call(client -> client.upgradeCluster(FeatureLevel.SAFEGUARDS));
+            cluster.call(client -> client.upgradeCluster(FeatureLevel.OWNERSHIP));
             cluster.await("the marker object", limit, () -> store.writes() > writes);
             store.awaitQuiet(cluster);
             switch (row) {
