@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,23 +31,31 @@ public record ManualPage(Path file) {
     public void checkTable(String name, List<String> header, Stream<List<String>> rows)
             throws IOException {
         String page = text();
-        String opening = "<!-- generated:" + name + " -->\n";
-        int start = page.indexOf(opening) + opening.length();
-        int end = page.indexOf("<!-- /generated -->", start);
-        assertThat(page.contains(opening) && end >= 0)
-                .as("%s has both comments around the table '%s'", file, name)
-                .isTrue();
-
         String rule = "|---".repeat(header.size()) + "|\n";
         String body = rows.map(ManualPage::line).collect(joining());
-        String table = "\n" + line(header) + rule + body + "\n";
+        String expected = withGenerated(page, name, line(header) + rule + body);
         if (Boolean.getBoolean(UPDATE)) {
-            Files.writeString(file, page.substring(0, start) + table + page.substring(end));
+            Files.writeString(file, expected);
         } else {
-            assertThat(page.substring(start, end))
-                    .as("the table '%s' in %s, which -D%s=true rewrites", name, file, UPDATE)
-                    .isEqualTo(table);
+            assertThat(file)
+                    .as("the table '%s', which -D%s=true rewrites", name, UPDATE)
+                    .usingCharset(StandardCharsets.UTF_8)
+                    .hasContent(expected);
         }
+    }
+
+    /** Returns a text of this page with new content in one of its generated parts. */
+    public String withGenerated(String page, String name, String content) throws IOException {
+        String opening = "<!-- generated:" + name + " -->";
+        String closing = "<!-- /generated -->";
+        int start = page.indexOf(opening);
+        int end = page.indexOf(closing, start);
+        if (start < 0 || end < 0) {
+            throw new IOException(
+                    "expected %s and then %s in %s; restore these lines"
+                            .formatted(opening, closing, file));
+        }
+        return page.substring(0, start) + opening + "\n\n" + content + "\n" + page.substring(end);
     }
 
     /** Formats names as code, separated by commas. */

@@ -1,6 +1,7 @@
 package io.walrus.bench.headline;
 
 import io.walrus.bench.Samples;
+import io.walrus.testing.ManualPage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,29 +26,12 @@ record Page(Path file) {
     }
 
     private String filled(Samples samples, String machine) throws IOException {
-        var text = new StringBuilder(Files.readString(file));
-        replace(text, MACHINE, machine);
+        var page = new ManualPage(file);
+        String text = page.withGenerated(page.text(), MACHINE, machine);
         for (Section section : Section.values()) {
-            replace(text, section.name().toLowerCase(Locale.ROOT), section.table(samples));
+            String name = section.name().toLowerCase(Locale.ROOT);
+            text = page.withGenerated(text, name, section.table(samples));
         }
-        return text.toString();
-    }
-
-    private void replace(StringBuilder text, String name, String content) throws IOException {
-        String begin = "<!-- begin generated " + name + " -->";
-        String end = "<!-- end generated " + name + " -->";
-        int from = text.indexOf(begin);
-        int to = text.indexOf(end);
-        if (from < 0 || to < from) {
-            throw new IOException(
-                    "expected "
-                            + begin
-                            + " and then "
-                            + end
-                            + " in "
-                            + file
-                            + "; restore these lines");
-        }
-        text.replace(from + begin.length(), to, "\n\n" + content + "\n");
+        return text;
     }
 }
