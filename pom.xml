@@ -652,7 +652,7 @@
                     <exclude>log4j:log4j</exclude>
                     <exclude>com.hazelcast:*</exclude>
                   </excludes>
-                  <message>This dependency is banned; see node/docs/decisions.md.</message>
+                  <message>This dependency is banned; see node/docs/internals/decisions.md.</message>
                 </bannedDependencies>
               </rules>
             </configuration>
@@ -892,7 +892,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Jazzer, guided by coverage, on every @Fuzzed method: node/docs/testing.md. -->
+      <!-- Jazzer, guided by coverage, on every @Fuzzed method: node/docs/internals/testing.md. -->
       <id>fuzz</id>
       <properties>
         <fuzz.seconds>60</fuzz.seconds>

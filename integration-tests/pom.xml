@@ -371,7 +371,7 @@
     </profile>
 
     <profile>
-      <!-- A hundred real power cuts, which needs root and xfs_io: node/docs/testing.md; an hour of the mix of faults. -->
+      <!-- A hundred real power cuts, which needs root and xfs_io: node/docs/internals/testing.md; an hour of the mix of faults. -->
       <id>soak</id>
       <properties>
         <excludedGroups />

@@ -619,18 +619,28 @@
                 <copy todir="${manual}/docs">
                   <fileset dir="docs" />
                 </copy>
-                <replace dir="${manual}" includes="**/*.md" encoding="UTF-8">
-                  <replacefilter token="](node/" value="](" />
-                  <replacefilter token="](../../README.md" value="](../README.md" />
-                  <replacefilter token="](../src/main/archive/deploy" value="](../deploy" />
-                  <replacefilter token="](../src/main/archive/walrus" value="](../walrus" />
-                  <replacefilter token="](../src/" value="](../../node/src/" />
-                </replace>
+                <replace file="${manual}/README.md" token="](node/" value="](" encoding="UTF-8" />
+                <!-- The attribute "up" leads from the pages to the directory of this module. -->
+                <macrodef name="relink">
+                  <attribute name="pages" />
+                  <attribute name="up" />
+                  <sequential>
+                    <replace dir="${manual}" includes="@{pages}" encoding="UTF-8">
+                      <replacefilter token="](@{up}../README.md" value="](@{up}README.md" />
+                      <replacefilter token="](@{up}src/main/archive/deploy" value="](@{up}deploy" />
+                      <replacefilter token="](@{up}src/main/archive/walrus" value="](@{up}walrus" />
+                      <replacefilter token="](@{up}src/" value="](source:node/src/" />
+                      <replacefilter token="](@{up}../" value="](source:" />
+                    </replace>
+                  </sequential>
+                </macrodef>
+                <relink pages="docs/*.md" up="../" />
+                <relink pages="docs/*/*.md" up="../../" />
                 <!-- A link to a file that the archive lacks becomes text, which names the file once. -->
-                <replaceregexp match="\[`([^`]+)`\]\(\.\./\.\./\1\)" replace="`\1` in the source tree" flags="g" encoding="UTF-8">
+                <replaceregexp match="\[`([^`]+)`\]\(source:\1\)" replace="`\1` in the source tree" flags="g" encoding="UTF-8">
                   <fileset dir="${manual}" includes="**/*.md" />
                 </replaceregexp>
-                <replaceregexp match="\[([^\[\]]+)\]\(\.\./\.\./([^)#]+)[^)]*\)" replace="\1 (`\2` in the source tree)"
+                <replaceregexp match="\[([^\[\]]+)\]\(source:([^)#]+)[^)]*\)" replace="\1 (`\2` in the source tree)"
                                flags="g" encoding="UTF-8">
                   <fileset dir="${manual}" includes="**/*.md" />
                 </replaceregexp>

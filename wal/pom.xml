@@ -169,7 +169,7 @@
       </build>
     </profile>
     <profile>
-      <!-- As many lives of the log as there is time for: node/docs/testing.md. -->
+      <!-- As many lives of the log as there is time for: node/docs/internals/testing.md. -->
       <id>soak</id>
       <properties>
         <walrus.soak.minutes>60</walrus.soak.minutes>

@@ -12,7 +12,7 @@
   <artifactId>walrus-bom</artifactId>
   <packaging>pom</packaging>
   <name>Walrus versions</name>
-  <description>Import it, and the modules of Walrus need no version: node/docs/setup.md.</description>
+  <description>Import it, and the modules of Walrus need no version: node/docs/develop/setup.md.</description>
 
   <dependencyManagement>
     <dependencies>

@@ -12,7 +12,7 @@ from driver_checks import ConfluentKafka, by_partition, sample
 from servers import Cluster, Kafka, Layout
 from shell import ROOT, background, eventually, expect, free_port, run, scratch
 
-GUIDE = ROOT / "node/docs/moving-from-kafka.md"
+GUIDE = ROOT / "node/docs/kafka/moving-from-kafka.md"
 WAIT_SECONDS = 240
 ABORTED_TRANSACTION = """
 import sys, confluent_kafka

@@ -4,7 +4,7 @@
  * <p>A server uses {@link io.walrus.protocol.RequestParser} and {@link
  * io.walrus.protocol.ReplyWriter}. A client uses {@link io.walrus.protocol.CommandWriter}, {@link
  * io.walrus.protocol.FrameParser} and {@link io.walrus.protocol.ReplyParser}. The protocol is
- * specified in {@code node/docs/protocol.md}.
+ * specified in {@code node/docs/reference/protocol.md}.
  *
  * <p>A {@link io.walrus.protocol.Command} or {@link io.walrus.protocol.Reply} is immutable,
  * provided that its payload buffers are not modified. The parsers for frames and requests are

@@ -14,7 +14,7 @@ class ProtocolPageTest {
     @ParameterizedTest
     @EnumSource(Verb.class)
     void everyVerbIsOnOneOfTheTwoPages(Verb verb) throws IOException {
-        String peers = ManualPage.at("node/docs/peer-protocol.md").text();
+        String peers = ManualPage.at("node/docs/internals/peer-protocol.md").text();
 
         assertThat(page() + peers).containsOnlyOnce("| `" + verb.usage() + "` |");
     }
@@ -40,6 +40,6 @@ class ProtocolPageTest {
     }
 
     private static String page() throws IOException {
-        return ManualPage.at("node/docs/protocol.md").text();
+        return ManualPage.at("node/docs/reference/protocol.md").text();
     }
 }

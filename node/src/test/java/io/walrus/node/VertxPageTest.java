@@ -41,15 +41,15 @@ class VertxPageTest {
     private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));
     private static final List<String> PAGES =
             List.of(
-                    "setup.md",
-                    "vertx.md",
-                    "java-client.md",
-                    "typed-topics.md",
-                    "workers.md",
-                    "transactions.md",
-                    "event-bus.md",
-                    "tracing.md",
-                    "event-sourcing.md");
+                    "develop/setup.md",
+                    "develop/vertx.md",
+                    "develop/java-client.md",
+                    "develop/typed-topics.md",
+                    "develop/workers.md",
+                    "develop/transactions.md",
+                    "develop/event-bus.md",
+                    "develop/tracing.md",
+                    "develop/event-sourcing.md");
     private static final Pattern JAVA_BLOCK = Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL);
     private static final Pattern CLASS = Pattern.compile("(?m)^(?:public final )?class (\\w+)");
     private static final Pattern PRINTS = Pattern.compile("// prints (.*)");
@@ -180,7 +180,7 @@ class VertxPageTest {
     @Test
     void junitExamplePasses(WalrusClient client) throws Exception {
         String example =
-                blocksOf("node/docs/vertx.md").stream()
+                blocksOf("node/docs/develop/vertx.md").stream()
                         .filter(block -> block.contains("@Test"))
                         .findFirst()
                         .orElseThrow();

@@ -51,7 +51,7 @@ class ArchitecturePageTest {
     }
 
     private static List<String> namesIn(String heading, String regex) throws IOException {
-        String page = Files.readString(ROOT.resolve("node/docs/architecture.md"));
+        String page = Files.readString(ROOT.resolve("node/docs/internals/architecture.md"));
         assertThat(page).contains(heading);
         int start = page.indexOf(heading);
         String section = page.substring(start, page.indexOf("\n#", start));

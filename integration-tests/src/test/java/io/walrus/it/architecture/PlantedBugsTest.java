@@ -78,7 +78,7 @@ final class PlantedBugsTest {
 
     @Test
     void everyPromiseHasAPlantedBugThatItsTestCatches() throws IOException {
-        String page = ManualPage.at("node/docs/promises.md").text();
+        String page = ManualPage.at("node/docs/internals/promises.md").text();
         List<String> promises =
                 Pattern.compile("(?m)^\\| ([A-Z]\\w+) \\|.*\\| (.*) \\|$")
                         .matcher(page.substring(page.indexOf("|---")))

@@ -46,7 +46,7 @@ class EmbeddedLogPageTest {
     }
 
     private URLClassLoader compileInto(Path dir) throws IOException {
-        String page = Files.readString(ROOT.resolve("node/docs/embedded-log.md"));
+        String page = Files.readString(ROOT.resolve("node/docs/develop/embedded-log.md"));
         List<MatchResult> blocks = JAVA_BLOCK.matcher(page).results().toList();
         assertThat(blocks).hasSize(1);
         Path source = Files.writeString(dir.resolve("EmbeddedLog.java"), blocks.get(0).group(1));

@@ -21,7 +21,7 @@ class CommandsTableTest {
                         Map.of(), streams, streams.err(), streams.err(), (failure, options) -> "");
         CommandLine walrus = WalrusCommandLine.create(streams, nodeCommands);
 
-        ManualPage.at("node/docs/command-line.md")
+        ManualPage.at("node/docs/reference/command-line.md")
                 .checkTable(
                         "commands",
                         List.of("Command and subcommands", "Purpose"),

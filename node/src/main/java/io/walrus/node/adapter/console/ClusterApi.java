@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * Answers the paths under {@code /api/v1/cluster/}, which cover the whole cluster. Requests arrive
  * on the event loop, and their pages are built on worker threads.
  *
- * <p>The paths are specified in {@code node/docs/http-api.md}.
+ * <p>The paths are specified in {@code node/docs/reference/http-api.md}.
  */
 final class ClusterApi {
 

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread may call. Nothing is changed. {@link #metricsPage}, {@link #node} and {@link #live}
  * check the free disk space and may block for as long as that takes; cursors come as stages.
  *
- * <p>The paths are specified in {@code node/docs/http-api.md}.
+ * <p>The paths are specified in {@code node/docs/reference/http-api.md}.
  */
 public final class HttpReports {
 

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 
 /**
  * Names the rights that each native verb needs. A user needs those of Kafka's closest API, as
- * {@code node/docs/permissions.md} lists them. A token needs the coarser right of {@link
+ * {@code node/docs/reference/permissions.md} lists them. A token needs the coarser right of {@link
  * Verb#access}.
  */
 final class VerbRights {

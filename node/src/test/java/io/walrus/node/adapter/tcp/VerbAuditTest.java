@@ -43,7 +43,7 @@ final class VerbAuditTest {
 
     @Test
     void recordedVerbsAreDocumented() throws IOException {
-        String page = Files.readString(Path.of("docs/audit-log.md"));
+        String page = Files.readString(Path.of("docs/secure/audit-log.md"));
         assertThat(VerbAudit.RECORDED).allMatch(verb -> page.contains("`" + verb + "`"));
     }
 

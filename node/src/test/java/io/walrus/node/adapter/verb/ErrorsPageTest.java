@@ -14,7 +14,7 @@ class ErrorsPageTest {
 
     @Test
     void everyErrorThatANodeAnswersIsExplainedWithItsOutcome() throws IOException {
-        String page = ManualPage.at("node/docs/errors.md").text();
+        String page = ManualPage.at("node/docs/reference/errors.md").text();
 
         assertThat(page).doesNotContain(ErrorCode.UNRECOGNISED.name());
         assertThat(ErrorCode.values())

@@ -12,7 +12,7 @@ class OptionsTableTest {
 
     @Test
     void manualListsEveryOption() throws IOException {
-        ManualPage.at("node/docs/configuration.md")
+        ManualPage.at("node/docs/reference/configuration.md")
                 .checkTable(
                         "options",
                         List.of("Key, flags and variables", "Default", "Meaning"),

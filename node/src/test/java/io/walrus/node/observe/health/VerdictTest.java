@@ -81,7 +81,7 @@ final class VerdictTest {
 
     @Test
     void docsListEveryCodeWithItsVerdictAndExitCode() throws IOException {
-        ManualPage.at("node/docs/metrics.md")
+        ManualPage.at("node/docs/reference/metrics.md")
                 .checkTable(
                         "health",
                         List.of("Reason", "Verdict", "Exit code", "Cause"),

@@ -23,7 +23,7 @@ class MetricNamesTest {
 
     @Test
     void thePageOfMetricsShowsEveryMetricAsDeclared() throws IOException {
-        ManualPage.at("node/docs/metrics.md")
+        ManualPage.at("node/docs/reference/metrics.md")
                 .checkTable(
                         "metrics",
                         List.of("Metric", "Type", "Meaning"),

@@ -167,7 +167,7 @@ final class AccessGateTest {
 
     @Test
     void manualListsEveryVerbThatNeedsARight() throws IOException {
-        String page = Files.readString(Path.of("docs/permissions.md"));
+        String page = Files.readString(Path.of("docs/reference/permissions.md"));
         assertThat(Verb.values())
                 .filteredOn(
                         verb ->

@@ -457,7 +457,9 @@ class AdminApisTest {
     @Test
     void manualListsTheApisThatAreServed() throws Exception {
         Path page =
-                Path.of(System.getProperty("walrus.root", ".."), "node/docs/kafka-reference.md");
+                Path.of(
+                        System.getProperty("walrus.root", ".."),
+                        "node/docs/kafka/kafka-reference.md");
         var offered =
                 CLUSTER.connect(1)
                         .call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class);
