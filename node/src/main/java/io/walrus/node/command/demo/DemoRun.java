@@ -35,7 +35,7 @@ final class DemoRun implements AutoCloseable {
 
     static final String TOPIC = "demo";
     private static final int HOME = 1;
-    private static final int SEGMENTS = 6;
+    private static final int SEGMENTS = 12;
     private static final int BATCH_BYTES_MAX = 128 << 10;
     private static final int LINGER_MILLIS = 50;
     private static final int ANSWER_SECONDS_MAX = 60;
