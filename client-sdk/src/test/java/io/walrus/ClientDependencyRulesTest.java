@@ -35,10 +35,14 @@ class ClientDependencyRulesTest {
     static final ArchRule protocolUsesOnlyBuffersOfVertx =
             classes()
                     .that()
-                    .resideInAPackage("io.walrus.protocol..")
+                    .resideInAnyPackage("io.walrus.protocol..", "io.walrus.internal.wire")
                     .should()
                     .onlyDependOnClassesThat()
-                    .resideInAnyPackage("java..", "io.walrus.protocol..", "io.vertx.core.buffer..");
+                    .resideInAnyPackage(
+                            "java..",
+                            "io.walrus.protocol..",
+                            "io.walrus.internal.wire",
+                            "io.vertx.core.buffer..");
 
     @ArchTest
     static final ArchRule onlyListedClassesUseInternalsOfVertx =

@@ -1,5 +1,6 @@
 /**
- * Holds the entries of a reply in the form in which they are sent.
+ * Holds the entries of a reply in the form in which they are sent. The protocol and the node share
+ * it, so like the protocol it depends only on the buffers of Vert.x.
  *
  * <p>This package is internal and can change in any release.
  */
