@@ -66,6 +66,27 @@ final class WrittenOnceTest {
     }
 
     @Test
+    void busyWriterOfBatchesHasItsFileFilledInTheBackground() {
+        var log = new Log(EACH).inLargeFile();
+        String batch = "b".repeat(16_000);
+        for (int n = 0; n < 100; n++) {
+            log.commit(List.of(log.submit(batch)));
+        }
+        List<Path> writes = log.recordWrites("streams");
+
+        int writesOfAppender = 0;
+        for (int n = 0; n < 64; n++) {
+            writes.clear();
+            CompletableFuture<String> appended = log.submit(batch);
+            writesOfAppender += writes.size();
+            log.commit(List.of(appended));
+        }
+
+        assertThat(writesOfAppender).as("one for each full buffer").isLessThanOrEqualTo(4);
+        assertThat(log.textsAfter(log.disk.crash(1))).isEqualTo(log.acked);
+    }
+
+    @Test
     void mediumFrameThatAFullDiskRefusesLeavesNoTrace() {
         var log = new Log(EACH).inLargeFile();
         log.append("a".repeat(40_000));
