@@ -1,5 +1,6 @@
 package io.walrus.node.storage.remote;
 
+import io.walrus.internal.store.DirectoryStore;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.StoreException;
 import io.walrus.node.storage.remote.StoreWatch.Access;
@@ -106,7 +107,7 @@ final class MarkedStore implements ObjectStore {
 
             @Override
             public void commit() throws IOException {
-                watch.request(Access.WRITE, of(upload::commit));
+                change(Access.WRITE, upload::commit);
             }
 
             @Override
@@ -119,7 +120,7 @@ final class MarkedStore implements ObjectStore {
     @Override
     public void replace(String key, byte[] bytes) throws IOException {
         requireMarker();
-        watch.request(Access.WRITE, of(() -> store.replace(key, bytes)));
+        change(Access.WRITE, () -> store.replace(key, bytes));
     }
 
     @Override
@@ -131,7 +132,18 @@ final class MarkedStore implements ObjectStore {
     @Override
     public void delete(String key) throws IOException {
         requireMarker();
-        watch.request(Access.DELETE, of(() -> store.delete(key)));
+        change(Access.DELETE, () -> store.delete(key));
+    }
+
+    /**
+     * A directory may be unmounted after the first check, so that the change reaches its mount
+     * point.
+     */
+    private void change(Access access, Action change) throws IOException {
+        watch.request(access, of(change));
+        if (store instanceof DirectoryStore) {
+            requireMarker();
+        }
     }
 
     /** Does nothing, because all calls share the underlying store. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.walrus.internal.store.DirectoryStore;
 import io.walrus.internal.store.StoreException;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.NodeOptions;
@@ -11,6 +12,7 @@ import io.walrus.node.storage.remote.RemoteStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -23,14 +25,14 @@ class ObjectStoreOptionTest {
     @Test
     void nodeUsesItsStoreOnlyWhileItSeesTheMarker(@TempDir Path dir) throws IOException {
         Path store = dir.resolve("store");
+        mount(dir.resolve("volume"), store);
         try (var fixture =
                 NodeFixture.start(
                         dir.resolve("node"), draft -> draft.objectStore = store.toString())) {
             RemoteStore remote = NodeFixture.remoteOf(fixture.node());
             await().until(() -> isNotFound(remote));
 
-            Files.move(store, dir.resolve("unmounted"));
-            Files.createDirectory(store);
+            mount(dir.resolve("empty"), store);
             assertThat(isNotFound(remote)).isFalse();
             assertThatThrownBy(
                             remote.call(RemoteStore.Lane.BACKGROUND, objects -> objects.create("a"))
@@ -38,10 +40,12 @@ class ObjectStoreOptionTest {
                                     ::join)
                     .hasMessageContaining("marker");
             await().until(() -> remote.problem().orElse("").contains("marker"));
-            assertThat(store).isEmptyDirectory();
+            // A claim that was being written during the change may have arrived in its folder.
+            assertThat(store).isDirectoryNotContaining(Files::isRegularFile);
+            assertThat(new DirectoryStore(store).list(""))
+                    .noneMatch(item -> item.key().endsWith("/cluster"));
 
-            Files.delete(store);
-            Files.move(dir.resolve("unmounted"), store);
+            mount(dir.resolve("volume"), store);
             await().until(() -> remote.problem().isEmpty());
         }
     }
@@ -75,6 +79,14 @@ class ObjectStoreOptionTest {
         }
 
         assertThat(calls.get(9)).isCompletedExceptionally();
+    }
+
+    /** Like a real mount, this changes what the path shows in one step. */
+    private static void mount(Path contents, Path at) throws IOException {
+        Path link =
+                Files.createSymbolicLink(
+                        at.resolveSibling("link"), Files.createDirectories(contents));
+        Files.move(link, at, StandardCopyOption.ATOMIC_MOVE);
     }
 
     private static boolean isNotFound(RemoteStore remote) {
