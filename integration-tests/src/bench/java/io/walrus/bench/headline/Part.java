@@ -28,8 +28,8 @@ enum Part {
     /** The CPU rows run first, and are part of the consumer's warm-up. */
     KAFKA(
             "kafka --rows cpu-*,consume-none-n1-p12",
-            "--rounds 3 --seconds 1 --warmup 15 --mib-max 256",
-            6,
+            "--rounds 5 --seconds 1 --warmup 15 --mib-max 256",
+            10,
             Tool.KCAT),
     REPLICAS(
             "cluster --rows replicated-durable --first 2",

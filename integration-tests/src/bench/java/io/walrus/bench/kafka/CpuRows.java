@@ -1,7 +1,5 @@
 package io.walrus.bench.kafka;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.walrus.bench.kafka.KafkaRow.Measure;
 import io.walrus.bench.kafka.KafkaRow.Workload;
 import io.walrus.bench.machine.WarmMemory;
@@ -28,7 +26,7 @@ final class CpuRows {
     static final String MEMORY = "warm memory";
 
     private static final int EVENT_BYTES = 200;
-    private static final int EVENTS_MAX = 500_000;
+    private static final int EVENTS_MAX = 1_250_000;
     private static final int WARM_UP_ROUNDS = 4;
     private static final long RUN_SECONDS_MAX = 60;
 
@@ -40,7 +38,6 @@ final class CpuRows {
     private final Path events;
     private final Path output;
     private final Path log;
-    private ByteBuf warmPages = Unpooled.EMPTY_BUFFER;
 
     CpuRows(
             KafkaOptions options,
@@ -60,9 +57,8 @@ final class CpuRows {
     /** The servers must be new. They take turns in each round. */
     void measure(List<Brokers> clusters) throws Exception {
         List<Brokers> servers = new ArrayList<>(clusters);
-        try {
+        try (var memory = new WarmMemory(1, progress)) {
             writeEvents();
-            holdWarmPages();
             progress.println("warming up");
             int first = options.warmupSeconds > 0 ? -WARM_UP_ROUNDS : 0;
             for (int round = first; round < options.rounds; round++) {
@@ -70,13 +66,14 @@ final class CpuRows {
                 for (Workload workload : workloads) {
                     for (Brokers brokers : servers) {
                         brokers.attempt(
-                                workload, () -> run(brokers, workload, isMeasured), progress);
+                                workload,
+                                () -> run(brokers, workload, memory, isMeasured),
+                                progress);
                     }
                 }
                 Collections.rotate(servers, -1);
             }
         } finally {
-            warmPages.release();
             Files.deleteIfExists(events);
             Files.deleteIfExists(output);
         }
@@ -99,31 +96,10 @@ final class CpuRows {
         }
     }
 
-    private void holdWarmPages() {
-        int bytes = (int) (count * EVENT_BYTES * 3 / 2);
-        warmPages = Unpooled.directBuffer(bytes).setZero(0, bytes);
-    }
-
-    private void releaseWarmPages() {
-        warmPages.release();
-        warmPages = Unpooled.EMPTY_BUFFER;
-    }
-
-    private void run(Brokers brokers, Workload workload, boolean isMeasured) throws Exception {
+    private void run(Brokers brokers, Workload workload, WarmMemory memory, boolean isMeasured)
+            throws Exception {
         String topic = brokers.createTopic(workload.partitions(), Map.of());
-        releaseWarmPages();
-        double produced =
-                kcat(
-                        brokers,
-                        topic,
-                        "-P",
-                        "-z",
-                        workload.codec(),
-                        "-d",
-                        "msg",
-                        "-l",
-                        events.toString());
-        holdWarmPages();
+        double produced = produce(brokers, topic, workload.codec(), memory);
         requireCodec(brokers, workload.codec());
         requireAll(brokers, "stored", brokers.recordCount(topic, workload.partitions()));
         // This skips the record with which each partition was created, and prints one byte for each
@@ -135,6 +111,16 @@ final class CpuRows {
         if (isMeasured) {
             report.add(brokers, Measure.CPU_PRODUCE, workload, produced, "");
             report.add(brokers, Measure.CPU_CONSUME, workload, consumed, "");
+        }
+    }
+
+    private double produce(Brokers brokers, String topic, String codec, WarmMemory memory)
+            throws IOException, InterruptedException {
+        memory.giveToNextRun();
+        try {
+            return kcat(brokers, topic, "-P", "-z", codec, "-d", "msg", "-l", events.toString());
+        } finally {
+            memory.stop();
         }
     }
 
