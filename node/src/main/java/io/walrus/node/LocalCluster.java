@@ -3,7 +3,7 @@ package io.walrus.node;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.walrus.node.assembly.StartFailure;
-import io.walrus.node.assembly.options.ListenerOptions;
+import io.walrus.node.options.ListenerOptions;
 import io.walrus.node.security.ConfiguredListeners;
 import java.io.IOException;
 import java.nio.file.Path;

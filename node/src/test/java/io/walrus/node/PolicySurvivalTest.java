@@ -7,7 +7,7 @@ import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.Acl;
 import io.walrus.metadata.ChangeAccess;
 import io.walrus.metadata.raft.RaftMetadata;
-import io.walrus.node.assembly.directory.ClusterRecovery;
+import io.walrus.node.storage.directory.ClusterRecovery;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

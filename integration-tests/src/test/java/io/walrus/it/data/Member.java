@@ -6,7 +6,7 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.it.process.NodeUnderTest;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
-import io.walrus.node.assembly.options.NodeOption;
+import io.walrus.node.options.NodeOption;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -11,7 +11,7 @@ import io.walrus.it.data.AcknowledgedEntries.Topic;
 import io.walrus.it.data.AcknowledgedEntries.Trimmed;
 import io.walrus.it.released.Release;
 import io.walrus.metadata.codec.MetadataCodec;
-import io.walrus.node.assembly.directory.ClusterRecovery;
+import io.walrus.node.storage.directory.ClusterRecovery;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

@@ -6,7 +6,7 @@ import io.walrus.internal.BatchCodec;
 import io.walrus.internal.PlacedBatch;
 import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.node.routing.peer.PeerTransport.Connection;
+import io.walrus.node.peer.PeerTransport.Connection;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PlacedRead;

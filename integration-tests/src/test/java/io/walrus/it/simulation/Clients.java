@@ -7,7 +7,7 @@ import io.walrus.client.KeyedEntry;
 import io.walrus.client.WalrusClientException;
 import io.walrus.it.history.HistoryRecorder;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.routing.peer.PeerTransport;
+import io.walrus.node.peer.PeerTransport;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;

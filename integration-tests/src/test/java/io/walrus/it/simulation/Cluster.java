@@ -1,7 +1,7 @@
 package io.walrus.it.simulation;
 
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.node.routing.peer.PeerTransport;
+import io.walrus.node.peer.PeerTransport;
 import io.walrus.node.segment.scrub.ScrubOptions;
 import java.util.ArrayList;
 import java.util.List;

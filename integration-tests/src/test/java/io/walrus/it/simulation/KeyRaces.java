@@ -8,7 +8,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.BatchCodec;
 import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.node.operation.read.TopicOffsets;
+import io.walrus.node.segment.read.TopicOffsets;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;

@@ -9,7 +9,7 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.node.adapter.verb.Losses;
-import io.walrus.node.assembly.directory.RecoveryPlan;
+import io.walrus.node.storage.directory.RecoveryPlan;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;

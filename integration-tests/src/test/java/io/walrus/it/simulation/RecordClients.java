@@ -5,7 +5,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.read.TopicOffsets;
+import io.walrus.node.segment.read.TopicOffsets;
 import io.walrus.node.storage.producer.ProducerHistoryFormat;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;

@@ -10,7 +10,7 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.health.HealthReason;
-import io.walrus.node.operation.append.AppendResult;
+import io.walrus.node.routing.AppendResult;
 import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;

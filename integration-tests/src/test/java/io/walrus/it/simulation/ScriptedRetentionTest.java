@@ -6,7 +6,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.read.FirstAppendTime;
+import io.walrus.node.segment.read.FirstAppendTime;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.protocol.Command;

@@ -6,7 +6,7 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.wait.Watches;
+import io.walrus.node.routing.wait.Watches;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;

@@ -9,7 +9,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.routing.peer.PeerTransport.Connection;
+import io.walrus.node.peer.PeerTransport.Connection;
 import io.walrus.node.segment.tiering.GarbageDeletion;
 import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.Manifest;

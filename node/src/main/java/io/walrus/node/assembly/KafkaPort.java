@@ -7,7 +7,7 @@ import io.walrus.metadata.KafkaAddress;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.adapter.spi.KafkaFrontEnd;
 import io.walrus.node.adapter.spi.KafkaOptions;
-import io.walrus.node.assembly.options.ListenerOptions;
+import io.walrus.node.options.ListenerOptions;
 import io.walrus.node.security.ConfiguredListeners;
 import io.walrus.text.HostPort;
 import java.util.HashMap;

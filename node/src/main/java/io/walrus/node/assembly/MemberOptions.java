@@ -3,7 +3,7 @@ package io.walrus.node.assembly;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.node.NodeOptions;
-import io.walrus.node.assembly.options.Advertised;
+import io.walrus.node.options.Advertised;
 import io.walrus.node.security.PortTls;
 import io.walrus.text.HostPort;
 

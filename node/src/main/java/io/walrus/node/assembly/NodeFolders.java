@@ -6,8 +6,8 @@ import io.walrus.internal.NativeLibraries;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.node.NodeOptions;
-import io.walrus.node.assembly.directory.DataDirectory;
-import io.walrus.node.assembly.directory.StoreStamp;
+import io.walrus.node.storage.directory.DataDirectory;
+import io.walrus.node.storage.directory.StoreStamp;
 import java.nio.file.Path;
 
 /** The steps of a node's start that concern its {@link DataDirectory}, run on worker threads. */

@@ -6,7 +6,7 @@ import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.ListenerAddresses;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.adapter.tcp.ListeningPort;
-import io.walrus.node.assembly.options.ListenerOptions;
+import io.walrus.node.options.ListenerOptions;
 import io.walrus.node.security.ConfiguredListeners;
 import io.walrus.node.security.SecurityFiles;
 import java.io.IOException;

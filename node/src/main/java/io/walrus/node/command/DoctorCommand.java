@@ -1,8 +1,8 @@
 package io.walrus.node.command;
 
 import io.walrus.node.NodeOptions;
-import io.walrus.node.assembly.options.ListenerOptions;
 import io.walrus.node.command.doctor.DoctorReport;
+import io.walrus.node.options.ListenerOptions;
 import io.walrus.node.security.ConfiguredListeners;
 import java.io.IOException;
 import java.io.PrintStream;

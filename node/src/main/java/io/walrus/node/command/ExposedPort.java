@@ -1,10 +1,10 @@
 package io.walrus.node.command;
 
 import io.walrus.node.NodeOptions;
-import io.walrus.node.assembly.options.ListenerOptions;
+import io.walrus.node.options.ListenerOptions;
+import io.walrus.node.options.LoginMethod;
 import io.walrus.node.security.ConfiguredListeners;
 import io.walrus.node.security.SecurityFiles;
-import io.walrus.node.security.access.LoginMethod;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.walrus.node.command;
 
 import io.walrus.node.NodeOptions;
-import io.walrus.node.assembly.options.NodeOption;
-import io.walrus.node.assembly.options.OptionValues;
+import io.walrus.node.options.NodeOption;
+import io.walrus.node.options.OptionValues;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;

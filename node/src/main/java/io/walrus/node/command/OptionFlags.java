@@ -1,7 +1,7 @@
 package io.walrus.node.command;
 
-import io.walrus.node.assembly.options.NodeOption;
-import io.walrus.node.assembly.options.OptionValues;
+import io.walrus.node.options.NodeOption;
+import io.walrus.node.options.OptionValues;
 import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
 import java.util.EnumMap;

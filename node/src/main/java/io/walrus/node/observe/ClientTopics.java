@@ -2,7 +2,7 @@ package io.walrus.node.observe;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.read.TopicOffsets;
+import io.walrus.node.segment.read.TopicOffsets;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.ReadableEntries;
 import java.util.stream.Stream;

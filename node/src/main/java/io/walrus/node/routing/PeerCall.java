@@ -1,9 +1,8 @@
 package io.walrus.node.routing;
 
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.node.operation.read.PeerQuestion;
-import io.walrus.node.plane.ReplyCodec;
-import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.segment.read.PeerQuestion;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;

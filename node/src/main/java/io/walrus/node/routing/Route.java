@@ -1,8 +1,6 @@
 package io.walrus.node.routing;
 
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.plane.ReplyCodec;
-import io.walrus.node.plane.ReplyCodecs;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package io.walrus.node.routing;
 
-import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.task.Requester;

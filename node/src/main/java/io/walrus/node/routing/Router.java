@@ -4,14 +4,9 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.append.AppendListener;
-import io.walrus.node.operation.append.AppendResult;
-import io.walrus.node.operation.append.AppendRouter;
-import io.walrus.node.operation.topic.TopicLookup;
-import io.walrus.node.operation.wait.Waiters;
-import io.walrus.node.plane.FailingRequests;
-import io.walrus.node.routing.peer.Lane;
-import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.peer.Lane;
+import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
@@ -42,6 +37,12 @@ import java.util.function.Function;
  */
 public final class Router {
 
+    /** Stores or forwards the appends to a topic that is known to exist. */
+    public interface Appends {
+        void submit(
+                String topic, AppendRequest request, long deadlineNanos, AppendListener listener);
+    }
+
     /** An append that its sender retries must be refused long before the sender times out. */
     private static final int SENDER_WAITS_PER_RPC = 4;
 
@@ -49,7 +50,7 @@ public final class Router {
     final MetadataService metadata;
     final PeerLinks peers;
     final Scheduler clock;
-    private final AppendRouter appends;
+    private final Appends appends;
     private final TopicLookup lookup;
     private final Waiters waiters;
     private final ReplyMemory replyMemory;
@@ -64,7 +65,7 @@ public final class Router {
             int nodeId,
             MetadataService metadata,
             PeerLinks peers,
-            AppendRouter appends,
+            Appends appends,
             Waiters waiters,
             NodeMemory memory,
             Consumer<String> hurry,

@@ -1,8 +1,8 @@
 package io.walrus.node.security;
 
 import io.walrus.node.NodeOptions;
-import io.walrus.node.assembly.options.ListenerOptions;
-import io.walrus.node.assembly.options.ListenerText;
+import io.walrus.node.options.ListenerOptions;
+import io.walrus.node.options.ListenerText;
 import java.util.List;
 
 /** Derives from a node's options where clients may connect, and how. */

@@ -1,10 +1,10 @@
 package io.walrus.node.security;
 
 import io.walrus.node.NodeOptions;
-import io.walrus.node.assembly.options.OidcSettings;
+import io.walrus.node.options.LoginMethod;
+import io.walrus.node.options.OidcSettings;
 import io.walrus.node.security.access.IdentityProvider;
 import io.walrus.node.security.access.LoginChecks;
-import io.walrus.node.security.access.LoginMethod;
 import io.walrus.node.security.access.PrincipalRules;
 import io.walrus.node.task.Scheduler;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.walrus.node.security;
 import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.util.JSONObjectUtils;
-import io.walrus.node.assembly.options.OidcSettings;
+import io.walrus.node.options.OidcSettings;
 import io.walrus.node.task.EscapingLogger;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

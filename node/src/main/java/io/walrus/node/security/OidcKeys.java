@@ -4,7 +4,7 @@ import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.JWKSet;
 import io.walrus.metadata.raft.storage.DurableFile;
-import io.walrus.node.assembly.options.OidcSettings;
+import io.walrus.node.options.OidcSettings;
 import io.walrus.node.task.Scheduler;
 import java.io.IOException;
 import java.lang.System.Logger.Level;

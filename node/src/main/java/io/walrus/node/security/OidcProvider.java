@@ -11,7 +11,7 @@ import com.nimbusds.jose.jwk.KeyUse;
 import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
-import io.walrus.node.assembly.options.OidcSettings;
+import io.walrus.node.options.OidcSettings;
 import io.walrus.node.security.access.IdentityProvider;
 import io.walrus.node.task.Scheduler;
 import java.nio.file.Path;

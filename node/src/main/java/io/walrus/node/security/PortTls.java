@@ -2,7 +2,7 @@ package io.walrus.node.security;
 
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.ServerSSLOptions;
-import io.walrus.node.assembly.options.ListenerOptions;
+import io.walrus.node.options.ListenerOptions;
 import io.walrus.node.security.tls.TlsFiles;
 import io.walrus.node.security.tls.TlsSettings;
 import java.io.IOException;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.NodeOptions;
-import io.walrus.node.assembly.options.NodeOption;
-import io.walrus.node.assembly.options.OptionValues;
+import io.walrus.node.options.NodeOption;
+import io.walrus.node.options.OptionValues;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.NodeOptions;
-import io.walrus.node.assembly.options.NodeOption;
+import io.walrus.node.options.NodeOption;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.ArrayList;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.walrus.metadata.SegmentId;
-import io.walrus.node.operation.append.AppendResult;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;

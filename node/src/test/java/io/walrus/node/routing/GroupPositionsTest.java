@@ -14,7 +14,7 @@ import io.walrus.metadata.MetadataCommand.RollOver;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.ViewChange;
-import io.walrus.node.plane.ReaderPositions;
+import io.walrus.node.operation.plane.ReaderPositions;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;

@@ -19,7 +19,7 @@ import io.walrus.internal.PasswordToken;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.node.NodeOptions;
-import io.walrus.node.assembly.options.OidcSettings;
+import io.walrus.node.options.OidcSettings;
 import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.IdentityProvider;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.forClasses;
 
 import io.walrus.node.operation.coordinator.StateLogRaces;
-import io.walrus.node.operation.wait.WaitersRaces;
+import io.walrus.node.routing.wait.WaitersRaces;
 import io.walrus.node.storage.write.DurableQuorumRaces;
 import io.walrus.testing.Effort;
 import java.io.IOException;

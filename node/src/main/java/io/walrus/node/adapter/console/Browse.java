@@ -4,7 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.DeadLetter;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.node.observe.page.ClusterQuery;
-import io.walrus.node.plane.RecordPage;
+import io.walrus.node.routing.RecordPage;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;

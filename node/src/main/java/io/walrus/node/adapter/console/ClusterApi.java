@@ -12,7 +12,7 @@ import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.observe.page.Listing;
 import io.walrus.node.observe.page.TopicPages;
 import io.walrus.node.observe.page.TransactionPages;
-import io.walrus.node.plane.DataPlane;
+import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.TransactionCommand;

@@ -6,7 +6,7 @@ import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.observe.page.ClusterQuery;
-import io.walrus.node.plane.RecordPage;
+import io.walrus.node.routing.RecordPage;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;

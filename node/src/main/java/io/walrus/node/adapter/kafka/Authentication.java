@@ -1,10 +1,10 @@
 package io.walrus.node.adapter.kafka;
 
+import io.walrus.node.options.LoginMethod;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.ConnectionShare;
 import io.walrus.node.security.access.Identity;
 import io.walrus.node.security.access.Login;
-import io.walrus.node.security.access.LoginMethod;
 import io.walrus.node.security.access.ScramVerifier.Mechanism;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

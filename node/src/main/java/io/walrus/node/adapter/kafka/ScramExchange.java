@@ -1,8 +1,8 @@
 package io.walrus.node.adapter.kafka;
 
+import io.walrus.node.options.LoginMethod;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AccessRules;
-import io.walrus.node.security.access.LoginMethod;
 import io.walrus.node.security.access.ScramVerifier;
 import java.security.NoSuchAlgorithmException;
 import java.util.Map;

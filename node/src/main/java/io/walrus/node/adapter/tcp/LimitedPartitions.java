@@ -1,8 +1,8 @@
 package io.walrus.node.adapter.tcp;
 
 import io.walrus.metadata.Acl.Operation;
+import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.operation.topic.NewTopic;
-import io.walrus.node.plane.DataPlane;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.Need;
 import io.walrus.protocol.Command;

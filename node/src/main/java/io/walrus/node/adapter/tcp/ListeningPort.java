@@ -6,7 +6,7 @@ import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.ServerSSLOptions;
-import io.walrus.node.security.access.LoginMethod;
+import io.walrus.node.options.LoginMethod;
 import io.walrus.node.security.access.Origin;
 import java.security.cert.X509Certificate;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.vertx.core.Context;
 import io.walrus.node.observe.page.ClientScope;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.TransactionPages;
-import io.walrus.node.plane.ReplyCodec;
+import io.walrus.node.routing.ReplyCodec;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;

@@ -1,9 +1,9 @@
 package io.walrus.node.adapter.verb;
 
 import io.walrus.metadata.GroupTopic;
-import io.walrus.node.operation.wait.Waiters;
-import io.walrus.node.operation.wait.Waiters.Event;
 import io.walrus.node.routing.RoutedRequest;
+import io.walrus.node.routing.wait.Waiters;
+import io.walrus.node.routing.wait.Waiters.Event;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.SerialTask;

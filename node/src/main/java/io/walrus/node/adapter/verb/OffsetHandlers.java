@@ -4,8 +4,8 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.routed.RoutedOffsets;
-import io.walrus.node.plane.ReplyCodec;
-import io.walrus.node.plane.ReplyCodecs;
+import io.walrus.node.routing.ReplyCodec;
+import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.report.EntryCount;
 

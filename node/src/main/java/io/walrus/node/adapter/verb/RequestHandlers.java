@@ -1,7 +1,7 @@
 package io.walrus.node.adapter.verb;
 
-import io.walrus.node.plane.ReplyCodec;
 import io.walrus.node.routing.PeerCall;
+import io.walrus.node.routing.ReplyCodec;
 import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.routing.Router;
 import io.walrus.node.task.Requester;

@@ -2,7 +2,7 @@ package io.walrus.node.adapter.verb;
 
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.segment.scrub.Scrubber;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;

@@ -1,9 +1,9 @@
 package io.walrus.node.adapter.verb;
 
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.plane.ReplyCodec;
-import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.Call;
+import io.walrus.node.routing.ReplyCodec;
+import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.routing.ReplySize;
 import io.walrus.node.routing.Route;
 import io.walrus.node.task.Requester;

@@ -2,10 +2,10 @@ package io.walrus.node.adapter.verb;
 
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.plane.ReplyCodec;
-import io.walrus.node.plane.ReplyCodecs;
 import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.PartitionTurns;
+import io.walrus.node.routing.ReplyCodec;
+import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.routing.Router;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.Requester;

@@ -31,7 +31,6 @@ import io.walrus.node.adapter.verb.TopicHandlers;
 import io.walrus.node.adapter.verb.TransactionHandlers;
 import io.walrus.node.adapter.verb.VerbTable;
 import io.walrus.node.adapter.verb.WaitHandlers;
-import io.walrus.node.assembly.maintenance.CursorRepair;
 import io.walrus.node.assembly.maintenance.Maintenance;
 import io.walrus.node.operation.append.AppendRouter;
 import io.walrus.node.operation.append.PartitionTransactions;
@@ -40,17 +39,17 @@ import io.walrus.node.operation.backup.BackupReads;
 import io.walrus.node.operation.backup.Restores;
 import io.walrus.node.operation.coordinator.CoordinatorRuntime;
 import io.walrus.node.operation.cursor.CursorBounds;
+import io.walrus.node.operation.cursor.CursorRepair;
 import io.walrus.node.operation.cursor.CursorSkip;
 import io.walrus.node.operation.cursor.Delegations;
 import io.walrus.node.operation.cursor.NamedCursors;
 import io.walrus.node.operation.cursor.SharedCursors;
 import io.walrus.node.operation.group.Groups;
 import io.walrus.node.operation.kafkagroup.CommittedOffsets;
-import io.walrus.node.operation.read.EntryCounter;
-import io.walrus.node.operation.read.SegmentDumps;
-import io.walrus.node.operation.read.SegmentReader;
-import io.walrus.node.operation.read.TopicReads;
+import io.walrus.node.operation.plane.DataPlane;
+import io.walrus.node.operation.plane.ReaderPositions;
 import io.walrus.node.operation.routed.EntryProbe;
+import io.walrus.node.operation.routed.GroupNode;
 import io.walrus.node.operation.routed.LongPolls;
 import io.walrus.node.operation.routed.RoutedDataPlane;
 import io.walrus.node.operation.routed.RoutedGroups;
@@ -64,14 +63,12 @@ import io.walrus.node.operation.topic.TopicChanges;
 import io.walrus.node.operation.transaction.TransactionLinks;
 import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.operation.transaction.participant.Participants;
-import io.walrus.node.operation.wait.Waiters;
-import io.walrus.node.operation.wait.Watches;
-import io.walrus.node.plane.DataPlane;
-import io.walrus.node.plane.FailingRequests;
-import io.walrus.node.plane.ReaderPositions;
+import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.routing.FailingRequests;
 import io.walrus.node.routing.Router;
 import io.walrus.node.routing.RoutingOptions;
-import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.routing.wait.Waiters;
+import io.walrus.node.routing.wait.Watches;
 import io.walrus.node.segment.Drain;
 import io.walrus.node.segment.LeadershipTransfer;
 import io.walrus.node.segment.RemovedSegments;
@@ -81,6 +78,10 @@ import io.walrus.node.segment.SegmentReconciler;
 import io.walrus.node.segment.compaction.Cleaner;
 import io.walrus.node.segment.compaction.CleanerNode;
 import io.walrus.node.segment.compaction.CleanerOptions;
+import io.walrus.node.segment.read.EntryCounter;
+import io.walrus.node.segment.read.SegmentDumps;
+import io.walrus.node.segment.read.SegmentReader;
+import io.walrus.node.segment.read.TopicReads;
 import io.walrus.node.segment.replica.AppendLoad;
 import io.walrus.node.segment.replica.BalanceOptions;
 import io.walrus.node.segment.replica.DeletionQueue;
@@ -207,7 +208,7 @@ public final class DataPlaneWiring {
                         self.nodeId(),
                         metadata,
                         peers,
-                        appends,
+                        appends::submit,
                         waiters,
                         memory,
                         this::hurry,

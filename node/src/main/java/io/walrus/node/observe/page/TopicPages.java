@@ -13,7 +13,7 @@ import io.walrus.node.observe.report.TopicReports;
 import io.walrus.node.observe.status.LiveReplicas;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.observe.status.ReaderLags;
-import io.walrus.node.operation.read.TopicOffsets;
+import io.walrus.node.segment.read.TopicOffsets;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.report.PartitionStatus;

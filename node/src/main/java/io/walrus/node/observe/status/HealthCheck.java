@@ -11,10 +11,10 @@ import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.observe.health.HealthReason;
 import io.walrus.node.observe.health.LocalFaults;
 import io.walrus.node.observe.health.NodeCondition;
-import io.walrus.node.observe.health.SecurityState;
 import io.walrus.node.observe.health.TopicFaults;
 import io.walrus.node.observe.health.Verdict;
-import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.security.SecurityState;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Limits;
@@ -151,7 +151,7 @@ public final class HealthCheck {
         var faults =
                 new ArrayList<>(
                         LocalFaults.of(self.id(), self.view(), parts.plane(), parts.store()));
-        faults.addAll(self.security().faults(self.id()));
+        faults.addAll(faultsOf(self.security(), self.id()));
         if (lacksMemory) {
             faults.add(HealthReason.of(HealthCode.MEMORY_EXHAUSTED, self.id()));
         }
@@ -332,5 +332,31 @@ public final class HealthCheck {
                 : Optional.of(
                         "replicas of %d segment%s are still being copied"
                                 .formatted(segments, segments == 1 ? "" : "s"));
+    }
+
+    private static List<HealthReason> faultsOf(SecurityState security, int node) {
+        return Stream.of(
+                        security.invalidCertificate()
+                                .map(
+                                        why ->
+                                                HealthReason.of(
+                                                        HealthCode.CERTIFICATE_INVALID, node, why)),
+                        security.tlsProblem()
+                                .map(
+                                        why ->
+                                                HealthReason.of(
+                                                        HealthCode.TLS_NOT_RELOADED, node, why)),
+                        security.tokensProblem()
+                                .map(
+                                        why ->
+                                                HealthReason.of(
+                                                        HealthCode.TOKENS_NOT_RELOADED, node, why)),
+                        security.providerProblem()
+                                .map(
+                                        why ->
+                                                HealthReason.of(
+                                                        HealthCode.OIDC_PROVIDER_DOWN, node, why)))
+                .flatMap(Optional::stream)
+                .toList();
     }
 }

@@ -7,7 +7,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
 import io.walrus.node.operation.kafkagroup.KafkaGroup;
-import io.walrus.node.operation.read.TopicOffsets;
+import io.walrus.node.segment.read.TopicOffsets;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.Stages;

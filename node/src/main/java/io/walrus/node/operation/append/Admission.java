@@ -1,5 +1,6 @@
 package io.walrus.node.operation.append;
 
+import io.walrus.node.routing.AppendResult;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.protocol.ErrorCode;

@@ -2,9 +2,9 @@ package io.walrus.node.operation.append;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.node.routing.peer.ForwardedAppend;
-import io.walrus.node.routing.peer.Lane;
-import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.peer.ForwardedAppend;
+import io.walrus.node.peer.Lane;
+import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.format.ProducerSequence;

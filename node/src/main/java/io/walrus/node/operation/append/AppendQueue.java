@@ -1,8 +1,10 @@
 package io.walrus.node.operation.append;
 
 import io.walrus.metadata.SegmentId;
-import io.walrus.node.operation.wait.Waiters;
-import io.walrus.node.routing.peer.ForwardedAppend;
+import io.walrus.node.peer.ForwardedAppend;
+import io.walrus.node.routing.AppendListener;
+import io.walrus.node.routing.AppendResult;
+import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.AppendOutcome.Appended;
 import io.walrus.node.storage.engine.AppendOutcome.NotHere;

@@ -1,5 +1,6 @@
 package io.walrus.node.operation.append;
 
+import io.walrus.node.routing.AppendListener;
 import io.walrus.node.storage.producer.AppendRequest;
 import java.util.Map;
 import java.util.Set;

@@ -3,7 +3,7 @@ package io.walrus.node.operation.append;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.read.TopicOffsets;
+import io.walrus.node.segment.read.TopicOffsets;
 import io.walrus.protocol.ErrorCode;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;

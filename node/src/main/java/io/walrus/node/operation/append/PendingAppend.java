@@ -1,5 +1,7 @@
 package io.walrus.node.operation.append;
 
+import io.walrus.node.routing.AppendListener;
+import io.walrus.node.routing.AppendResult;
 import io.walrus.node.storage.producer.AppendRequest;
 import java.util.ArrayList;
 import java.util.List;

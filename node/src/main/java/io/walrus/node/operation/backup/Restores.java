@@ -16,7 +16,7 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.operation.upgrade.Upgrades;
-import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.segment.Deletions;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;

@@ -1,9 +1,9 @@
 package io.walrus.node.operation.coordinator;
 
 import io.walrus.metadata.SegmentId;
-import io.walrus.node.operation.append.AppendListener;
-import io.walrus.node.operation.append.AppendResult;
-import io.walrus.node.operation.read.ReadBatch;
+import io.walrus.node.routing.AppendListener;
+import io.walrus.node.routing.AppendResult;
+import io.walrus.node.segment.read.ReadBatch;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.AppendRequest;
 import java.util.concurrent.CompletableFuture;

@@ -1,7 +1,7 @@
 package io.walrus.node.operation.coordinator;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.node.operation.append.AppendResult;
+import io.walrus.node.routing.AppendResult;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.Payloads;

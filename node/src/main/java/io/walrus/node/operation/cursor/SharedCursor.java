@@ -2,11 +2,11 @@ package io.walrus.node.operation.cursor;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.node.operation.read.EntryCollector;
-import io.walrus.node.operation.read.EntryForm;
-import io.walrus.node.operation.read.ReadBatch;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.segment.read.EntryCollector;
+import io.walrus.node.segment.read.EntryForm;
+import io.walrus.node.segment.read.ReadBatch;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stages;

@@ -2,10 +2,10 @@ package io.walrus.node.operation.group;
 
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
-import io.walrus.node.operation.read.ReadBatch;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.segment.read.ReadBatch;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.task.Failures;

@@ -4,7 +4,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.PartLimit;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.group.PlaceReader.Found;
-import io.walrus.node.operation.read.ReadBatch;
+import io.walrus.node.segment.read.ReadBatch;
 import io.walrus.protocol.StoredRecord;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,7 +1,7 @@
 package io.walrus.node.operation.group;
 
-import io.walrus.node.operation.read.ReadBatch;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.read.ReadBatch;
 import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.task.SerialTask;
 import io.walrus.protocol.ErrorCode;

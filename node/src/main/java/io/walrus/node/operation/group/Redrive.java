@@ -2,8 +2,8 @@ package io.walrus.node.operation.group;
 
 import io.walrus.client.DeadLetter;
 import io.walrus.node.operation.group.GroupChange.Kind;
-import io.walrus.node.operation.read.ReadBatch;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.segment.read.ReadBatch;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.task.ConcurrencyLimit;

@@ -2,8 +2,8 @@ package io.walrus.node.operation.routed;
 
 import io.walrus.node.operation.routed.LongPolls.Awaited;
 import io.walrus.node.operation.routed.LongPolls.Found;
-import io.walrus.node.operation.wait.Waiters;
-import io.walrus.node.operation.wait.Waiters.Event;
+import io.walrus.node.routing.wait.Waiters;
+import io.walrus.node.routing.wait.Waiters.Event;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;

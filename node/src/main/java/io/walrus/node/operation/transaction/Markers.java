@@ -3,7 +3,7 @@ package io.walrus.node.operation.transaction;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.plane.DataPlane;
+import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;

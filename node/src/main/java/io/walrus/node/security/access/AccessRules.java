@@ -1,6 +1,7 @@
 package io.walrus.node.security.access;
 
 import io.walrus.metadata.AccessPolicy;
+import io.walrus.node.options.LoginMethod;
 import io.walrus.node.security.access.ScramVerifier.Mechanism;
 import java.util.Map;
 import java.util.Optional;

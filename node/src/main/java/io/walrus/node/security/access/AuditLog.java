@@ -1,5 +1,6 @@
 package io.walrus.node.security.access;
 
+import io.walrus.node.options.LoginMethod;
 import io.walrus.node.security.access.AuditEvent.Client;
 import io.walrus.node.security.tls.ClientCertificates;
 import io.walrus.node.task.Scheduler;

@@ -1,13 +1,14 @@
 package io.walrus.node.security.access;
 
-import static io.walrus.node.security.access.LoginMethod.CERTIFICATE;
-import static io.walrus.node.security.access.LoginMethod.OIDC;
-import static io.walrus.node.security.access.LoginMethod.PASSWORD;
-import static io.walrus.node.security.access.LoginMethod.TOKEN;
+import static io.walrus.node.options.LoginMethod.CERTIFICATE;
+import static io.walrus.node.options.LoginMethod.OIDC;
+import static io.walrus.node.options.LoginMethod.PASSWORD;
+import static io.walrus.node.options.LoginMethod.TOKEN;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.walrus.internal.PasswordToken;
 import io.walrus.internal.WebTokens;
+import io.walrus.node.options.LoginMethod;
 import io.walrus.node.security.access.Identity.Source;
 import io.walrus.node.security.access.IdentityProvider.Accepted;
 import io.walrus.node.security.access.IdentityProvider.Rejected;

@@ -1,5 +1,6 @@
 package io.walrus.node.security.access;
 
+import io.walrus.node.options.LoginMethod;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 import java.util.Set;
@@ -17,12 +18,9 @@ public record Origin(
         Set<LoginMethod> methods,
         String host,
         Optional<X509Certificate> certificate) {
-    /** The logins of a listener that names none. */
-    public static final Set<LoginMethod> DEFAULT_METHODS =
-            Set.of(LoginMethod.TOKEN, LoginMethod.PASSWORD, LoginMethod.SCRAM, LoginMethod.OIDC);
 
     /** Returns the origin of a client that uses the default listener without a certificate. */
     public static Origin of(String host) {
-        return new Origin("", DEFAULT_METHODS, host, Optional.empty());
+        return new Origin("", LoginMethod.DEFAULTS, host, Optional.empty());
     }
 }

@@ -1,6 +1,7 @@
 package io.walrus.node.security.access;
 
 import io.walrus.internal.PasswordToken;
+import io.walrus.node.options.LoginMethod;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -8,7 +8,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.node.routing.peer.PeerLinks;
+import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;

@@ -2,7 +2,7 @@ package io.walrus.node.segment.retention;
 
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.read.TopicReads;
+import io.walrus.node.segment.read.TopicReads;
 import io.walrus.node.task.Scheduler;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;

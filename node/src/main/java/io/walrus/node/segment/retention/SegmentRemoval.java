@@ -6,7 +6,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.read.TopicOffsets;
+import io.walrus.node.segment.read.TopicOffsets;
 import io.walrus.node.task.Scheduler;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

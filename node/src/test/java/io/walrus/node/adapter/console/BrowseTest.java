@@ -8,11 +8,11 @@ import io.vertx.core.http.HttpServer;
 import io.walrus.client.DeadLetter;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.node.observe.page.ClusterQuery;
-import io.walrus.node.plane.DataPlane;
-import io.walrus.node.plane.RecordPage;
+import io.walrus.node.operation.plane.DataPlane;
+import io.walrus.node.options.LoginMethod;
+import io.walrus.node.routing.RecordPage;
 import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.NewToken;
-import io.walrus.node.security.access.Origin;
 import io.walrus.node.security.access.RequestLogins;
 import io.walrus.node.security.access.Tokens;
 import io.walrus.node.task.MemoryBudget;
@@ -38,7 +38,7 @@ final class BrowseTest {
         var browse = new Browse(answering(ClusterQuery.Source.class, () -> plane));
         var viewer =
                 new Viewer(
-                        new RequestLogins(AccessControl.of(() -> rules), Origin.DEFAULT_METHODS)
+                        new RequestLogins(AccessControl.of(() -> rules), LoginMethod.DEFAULTS)
                                 .gateOf("127.0.0.1", "", token.token())
                                 .join(),
                         "Bearer " + token.token(),

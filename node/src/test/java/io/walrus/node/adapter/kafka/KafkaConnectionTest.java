@@ -20,10 +20,10 @@ import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.tcp.ListeningPort;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.observe.status.ConnectionCounts;
+import io.walrus.node.options.LoginMethod;
 import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.Identity;
 import io.walrus.node.security.access.NewToken;
-import io.walrus.node.security.access.Origin;
 import io.walrus.node.security.access.Quotas;
 import io.walrus.node.security.access.Tokens;
 import io.walrus.node.task.ManualScheduler;
@@ -587,7 +587,7 @@ class KafkaConnectionTest {
                                 clock,
                                 new ConnectionLog(clock::nanoTime),
                                 new Outages(Set::of, Set::of, clock::nanoTime)),
-                        new ListeningPort("", Origin.DEFAULT_METHODS, "127.0.0.1", 0, () -> null));
+                        new ListeningPort("", LoginMethod.DEFAULTS, "127.0.0.1", 0, () -> null));
         KafkaCluster.await(vertx.deployVerticle(verticle));
         port = verticle.port();
     }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.GroupTopic;
-import io.walrus.node.operation.wait.Waiters;
-import io.walrus.node.operation.wait.Waiters.Event;
 import io.walrus.node.routing.RoutedRequest;
+import io.walrus.node.routing.wait.Waiters;
+import io.walrus.node.routing.wait.Waiters.Event;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;

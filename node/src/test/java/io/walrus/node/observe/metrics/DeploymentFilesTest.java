@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.vertx.core.json.JsonObject;
-import io.walrus.node.assembly.options.NodeOption;
+import io.walrus.node.options.NodeOption;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

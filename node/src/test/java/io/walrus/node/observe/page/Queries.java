@@ -2,8 +2,8 @@ package io.walrus.node.observe.page;
 
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.observe.health.FakeNodeStatus;
+import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.operation.transaction.Transactions;
-import io.walrus.node.plane.DataPlane;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 

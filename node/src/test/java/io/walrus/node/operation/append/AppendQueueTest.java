@@ -3,8 +3,10 @@ package io.walrus.node.operation.append;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.walrus.node.operation.wait.Waiters;
-import io.walrus.node.routing.peer.ForwardedAppend;
+import io.walrus.node.peer.ForwardedAppend;
+import io.walrus.node.routing.AppendListener;
+import io.walrus.node.routing.AppendResult;
+import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.node.operation.read.EntryCollector;
-import io.walrus.node.operation.read.ReadBatch;
-import io.walrus.node.operation.read.ReadBatches;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.segment.read.EntryCollector;
+import io.walrus.node.segment.read.ReadBatch;
+import io.walrus.node.segment.read.ReadBatches;
 import io.walrus.testing.Effort;
 import java.time.Duration;
 import java.util.ArrayList;

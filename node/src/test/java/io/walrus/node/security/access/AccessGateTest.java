@@ -13,6 +13,7 @@ import io.walrus.metadata.Acl;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.Acl.Resource;
 import io.walrus.metadata.ChangeAccess;
+import io.walrus.node.options.LoginMethod;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandParser;
 import io.walrus.protocol.Reply;
@@ -43,7 +44,7 @@ final class AccessGateTest {
                     new AccessControl.Freshness(() -> isLoaded, () -> leaselessNanos),
                     () -> PeerSecurity.PROTECTED,
                     () -> LoginChecks.INLINE);
-    private final RequestLogins logins = new RequestLogins(control, Origin.DEFAULT_METHODS);
+    private final RequestLogins logins = new RequestLogins(control, LoginMethod.DEFAULTS);
     private final AccessGate gate = logins.gateOf("127.0.0.1", "alice", "secret").join();
 
     @Test

@@ -3,6 +3,7 @@ package io.walrus.node.security.access;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.node.options.LoginMethod;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;

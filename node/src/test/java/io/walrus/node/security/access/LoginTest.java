@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.walrus.internal.PasswordToken;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.ChangeAccess;
+import io.walrus.node.options.LoginMethod;
 import io.walrus.node.security.access.ScramVerifier.Mechanism;
 import java.io.IOException;
 import java.time.Duration;

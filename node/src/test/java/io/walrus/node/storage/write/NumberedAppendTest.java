@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentId;
-import io.walrus.node.operation.read.EntryCollector;
-import io.walrus.node.operation.read.EntryForm;
+import io.walrus.node.segment.read.EntryCollector;
+import io.walrus.node.segment.read.EntryForm;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.AppendOutcome.Appended;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.node.operation.read.EntryCollector;
-import io.walrus.node.operation.read.EntryForm;
+import io.walrus.node.segment.read.EntryCollector;
+import io.walrus.node.segment.read.EntryForm;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.AppendOutcome;

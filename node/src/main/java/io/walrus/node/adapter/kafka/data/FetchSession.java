@@ -5,7 +5,7 @@ import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
-import io.walrus.node.operation.wait.Waiters;
+import io.walrus.node.routing.wait.Waiters;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

@@ -3,7 +3,7 @@ package io.walrus.node.adapter.kafka.data;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.Brokers;
-import io.walrus.node.operation.read.TopicOffsets;
+import io.walrus.node.segment.read.TopicOffsets;
 import java.util.Optional;
 import java.util.OptionalLong;
 

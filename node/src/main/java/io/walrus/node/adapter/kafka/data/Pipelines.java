@@ -4,7 +4,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
-import io.walrus.node.operation.append.AppendResult;
+import io.walrus.node.routing.AppendResult;
 import io.walrus.node.storage.format.ProducerSequence.Origin;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;

@@ -10,7 +10,7 @@ import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTransactions;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
-import io.walrus.node.operation.wait.Waiters;
+import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.FailureLog;
 import io.walrus.protocol.ErrorCode;

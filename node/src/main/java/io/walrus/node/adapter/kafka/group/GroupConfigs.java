@@ -9,7 +9,7 @@ import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.node.operation.kafkagroup.OffsetsState;
-import io.walrus.node.plane.DataPlane;
+import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredTopic;

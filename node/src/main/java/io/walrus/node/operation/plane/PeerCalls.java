@@ -1,0 +1,216 @@
+package io.walrus.node.operation.plane;
+
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import io.walrus.client.OffsetRange;
+import io.walrus.internal.OffsetsChange;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.Delegation;
+import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
+import io.walrus.node.routing.IndexedTimestamp;
+import io.walrus.node.routing.PeerCall;
+import io.walrus.node.routing.RecordPage;
+import io.walrus.node.routing.ReplyCodec;
+import io.walrus.node.routing.ReplyCodecs;
+import io.walrus.node.routing.ReplySize;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.KafkaCommand;
+import io.walrus.protocol.PlacedRead;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.TimestampCommand;
+import io.walrus.protocol.UsageCommand;
+import io.walrus.report.GroupReport;
+import io.walrus.report.Usage;
+import io.walrus.text.JsonText;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The peer link of the data plane: the request and the reply that stand for each operation between
+ * nodes.
+ */
+public final class PeerCalls {
+
+    public static final ReplySize READ_SIZE =
+            ReplySize.of(PlacedRead.class, PlacedRead::maxBytes, PeerCalls::limited);
+
+    /** CURSCALL, which answers {@code EMPTY} if there is no place. */
+    public static final ReplyCodec<Optional<CursorPosition>> OPTIONAL_PLACE =
+            new ReplyCodec<>(
+                    place -> place.map(ReplyCodecs.PLACE::encode).orElse(Reply.empty()),
+                    reply ->
+                            Optional.of(reply)
+                                    .filter(Reply.Place.class::isInstance)
+                                    .map(ReplyCodecs.PLACE::decode));
+
+    /** WAIT: whether an entry has arrived. */
+    public static final ReplyCodec<Boolean> ARRIVED =
+            new ReplyCodec<>(
+                    hasEntry -> hasEntry ? Reply.ok() : Reply.empty(), Reply.Ok.class::isInstance);
+
+    private PeerCalls() {}
+
+    /** A read that was dropped returns an empty page. */
+    public static PeerCall<RecordPage.Placed> read(
+            String topic, CursorPosition from, int bytesMax) {
+        return new PeerCall<>(
+                new PlacedRead(topic, from.segment(), from.offset(), bytesMax),
+                new ReplyCodec<>(PeerCalls::replyOf, reply -> pageIn(reply, from)));
+    }
+
+    /** Wraps the entries without copying them. */
+    public static RecordPage pageOf(RecordPage.Placed read) {
+        return new RecordPage(
+                read.entries().stream().map(PeerCalls::entryIn).toList(),
+                read.next(),
+                read.missed());
+    }
+
+    private static RecordPage.Entry entryIn(Buffer placed) {
+        return new RecordPage.Entry(PlacedRead.offsetOf(placed), PlacedRead.recordOf(placed));
+    }
+
+    public static PlacedRead limited(PlacedRead read, int bytes) {
+        return new PlacedRead(read.topic(), read.segment(), read.offset(), bytes);
+    }
+
+    private static Reply replyOf(RecordPage.Placed page) {
+        return PlacedRead.reply(
+                page.next().segment(), page.next().offset(), page.missed(), page.entries());
+    }
+
+    private static RecordPage.Placed pageIn(Reply reply, CursorPosition from) {
+        return reply instanceof Reply.Batch batch
+                ? new RecordPage.Placed(
+                        PlacedRead.recordsIn(batch),
+                        new CursorPosition(batch.nextSegment(), batch.nextOffset()),
+                        PlacedRead.missedIn(batch))
+                : new RecordPage.Placed(List.of(), from, 0);
+    }
+
+    public static PeerCall<Boolean> awaitEntry(
+            String topic, int segment, long offset, int millisMax) {
+        return new PeerCall<>(new Command.Wait(topic, segment, offset, millisMax), ARRIVED);
+    }
+
+    public static PeerCall<OffsetRange> offsets(String topic) {
+        return new PeerCall<>(new RecordCommand.Offsets(topic), ReplyCodecs.OFFSETS);
+    }
+
+    public static PeerCall<Long> offsetOf(String topic, CursorPosition place) {
+        return new PeerCall<>(
+                new RecordCommand.OffsetOf(topic, place.segment(), place.offset()),
+                ReplyCodecs.OFFSET);
+    }
+
+    public static PeerCall<CursorPosition> locate(String topic, long topicOffset) {
+        return new PeerCall<>(new RecordCommand.Locate(topic, topicOffset), ReplyCodecs.PLACE);
+    }
+
+    public static PeerCall<CursorPosition> placeAt(String topic, long epochMillis) {
+        return new PeerCall<>(new Command.PlaceAt(topic, epochMillis), ReplyCodecs.PLACE);
+    }
+
+    public static PeerCall<CursorPosition> sharedCursor(String topic) {
+        return new PeerCall<>(new RecordCommand.SharedCursor(topic), ReplyCodecs.PLACE);
+    }
+
+    public static PeerCall<CursorPosition> namedCursor(String topic, String name) {
+        return new PeerCall<>(new Command.Cursor(topic, name), ReplyCodecs.PLACE);
+    }
+
+    public static PeerCall<Void> commitCursor(String topic, String name, CursorPosition to) {
+        return new PeerCall<>(
+                new Command.Commit(topic, name, to.segment(), to.offset()), ReplyCodecs.DONE);
+    }
+
+    public static PeerCall<Usage> usage(String topic) {
+        return new PeerCall<>(new UsageCommand(topic), ReplyCodecs.USAGE);
+    }
+
+    public static PeerCall<Void> trim(String topic, long topicOffset) {
+        return new PeerCall<>(new RecordCommand.Trim(topic, topicOffset), ReplyCodecs.DONE);
+    }
+
+    public static PeerCall<Void> register(String topic) {
+        return new PeerCall<>(new Command.Register(topic), ReplyCodecs.DONE);
+    }
+
+    public static PeerCall<Void> delete(String topic) {
+        return new PeerCall<>(new Command.Delete(topic), ReplyCodecs.DONE);
+    }
+
+    public static PeerCall<List<String>> groups(String topic) {
+        return new PeerCall<>(new GroupCommand.Names(topic), ReplyCodecs.NAMES);
+    }
+
+    public static PeerCall<GroupReport> group(String topic, String group) {
+        return new PeerCall<>(new GroupCommand.State(topic, group), ReplyCodecs.GROUP);
+    }
+
+    public static PeerCall<Map<String, Long>> commits(String topic) {
+        return new PeerCall<>(new RecordCommand.Commits(topic), KafkaGroupCodecs.COMMITS);
+    }
+
+    public static PeerCall<KafkaGroupList> kafkaGroups(String topic) {
+        return new PeerCall<>(new RecordCommand.KafkaGroups(topic), KafkaGroupCodecs.LIST);
+    }
+
+    public static PeerCall<Optional<KafkaGroupStatus>> kafkaGroup(String topic, String group) {
+        return new PeerCall<>(new KafkaCommand.KafkaGroup(topic, group), KafkaGroupCodecs.MEMBERS);
+    }
+
+    public static PeerCall<List<String>> configuredKafkaGroups(String topic) {
+        return new PeerCall<>(
+                new KafkaCommand.KafkaConfigs(topic, List.of(Buffer.buffer("{}"))),
+                KafkaGroupCodecs.CONFIGURED);
+    }
+
+    public static PeerCall<KafkaGroupSettings> kafkaGroupConfigs(
+            String topic, KafkaGroupSettings.Change change) {
+        var values = new JsonObject();
+        change.values().forEach(values::put);
+        Buffer entry =
+                JsonText.toBuffer(
+                        JsonObject.of(
+                                "group", change.group(), "changes", values, "user", change.user()));
+        return new PeerCall<>(
+                new KafkaCommand.KafkaConfigs(topic, List.of(entry)), KafkaGroupCodecs.CONFIGS);
+    }
+
+    public static PeerCall<Optional<IndexedTimestamp>> timestampIn(
+            StoredSegment segment, long offset, long epochMillis) {
+        String topic = segment.topic().name();
+        return new PeerCall<>(
+                new TimestampCommand(
+                        topic, segment.number(), segment.generation(), offset, epochMillis),
+                ReplyCodecs.TIMESTAMP);
+    }
+
+    public static PeerCall<Optional<CursorPosition>> delegatedCursor(
+            String coordinator,
+            Delegation.Cursor cursor,
+            long number,
+            long offset,
+            boolean releases) {
+        return new PeerCall<>(
+                new RecordCommand.CursorCall(
+                        coordinator,
+                        cursor.topic(),
+                        cursor.topicId(),
+                        cursor.name(),
+                        number,
+                        offset,
+                        releases),
+                OPTIONAL_PLACE);
+    }
+
+    public static PeerCall<Void> storeKafkaOffsets(String topic, OffsetsChange change) {
+        return new PeerCall<>(
+                new KafkaCommand.KafkaStore(topic, change.request()), ReplyCodecs.DONE);
+    }
+}

@@ -1,0 +1,71 @@
+package io.walrus.node.peer;
+
+import io.walrus.protocol.Command;
+import io.walrus.protocol.GroupCommand;
+
+/**
+ * Separates the requests between two nodes by what their answers depend on. Each lane has its own
+ * connections.
+ *
+ * <p>A connection answers in order. If a request shared one with a request that its answer depends
+ * on, the two could wait for each other until they time out. Two nodes that forward requests to
+ * each other at the same moment are enough for that. To answer a request, a node may therefore use
+ * only earlier lanes, and the connections between replicas.
+ */
+public enum Lane {
+
+    /** The receiver asks no other node. */
+    DIRECT,
+
+    /** The coordinator of named cursors may have to load its state. */
+    CURSOR,
+
+    /** The receiver may read segments, or the state of their producers, at other nodes. */
+    PARTITION,
+
+    /** A group's coordinator may also append dead letters. */
+    GROUP,
+
+    /** A group whose state was given up takes its settings from an intact partition. */
+    RESTARTED_GROUP,
+
+    /** An inherited group takes its settings from partition 0, which may have been restarted. */
+    INHERITED_GROUP,
+
+    /** The leader asks every group of its partition. */
+    RETENTION,
+    /** A participant may have to load its state before it stores a marker. */
+    MARKER,
+    /** A transaction's coordinator waits for the markers of the producer's previous transaction. */
+    TRANSACTION,
+    /** A participant asks the coordinator before it accepts a change. */
+    ENLISTING,
+    /**
+     * The leader asks the coordinators of all its open transactions, which must delay no append.
+     */
+    CHECKING,
+
+    /** The receiver waits for the object store, which must delay no other request. */
+    OBJECT_STORE;
+
+    /** Returns the lane of a request, unless it is for a restarted or an inherited group. */
+    public static Lane of(Command request) {
+        Command command = request.unpinned();
+        return switch (command.verb()) {
+            case FETCH, READ, READT, READR, READX, FIND, PLACEIN, TIMEIN, DUMP, DIGEST -> DIRECT;
+            case SCRUB, OFFSETS, LOCATE, CURSORS, PRODS, SIZES, WATCH, METRICS, RESTORE, LOAD ->
+                    DIRECT;
+            case READGEN, DUMPX, LOADX, LOADP, PAUSE, PAUSEX, TXOPEN, TXREAD, READZ, READKEY ->
+                    DIRECT;
+            case HASOBJ -> OBJECT_STORE;
+            case CURSCALL -> CURSOR;
+            case TXMARK -> MARKER;
+            case TXCHECK -> CHECKING;
+            case TXCALL -> TRANSACTION;
+            case TXACK, TXAPPEND -> ENLISTING;
+            case WAIT -> ((Command.Wait) command).isAtSharedCursor() ? PARTITION : DIRECT;
+            case EXCESS -> RETENTION;
+            default -> command instanceof GroupCommand ? GROUP : PARTITION;
+        };
+    }
+}

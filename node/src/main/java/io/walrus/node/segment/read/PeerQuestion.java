@@ -1,0 +1,82 @@
+package io.walrus.node.segment.read;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.KeyPage;
+import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.SegmentId;
+import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.protocol.BackupCommand;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.text.JsonText;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * How to ask another replica about a segment.
+ *
+ * @param isEnd whether an answer depends on where the segment ends
+ */
+public record PeerQuestion<T>(
+        Command.OnTopic command, Function<Reply, T> decoder, Predicate<T> isEnd) {
+
+    /** For an adapter, which passes the reply on. */
+    public static PeerQuestion<Reply> verbatim(Command.OnTopic command) {
+        return new PeerQuestion<>(
+                command, reply -> reply, reply -> !(reply instanceof Reply.Batch));
+    }
+
+    static PeerQuestion<Long> offsetAt(SegmentId segment, long epochMillis) {
+        return new PeerQuestion<>(
+                new Command.PlaceIn(segment.topic(), segment.number(), epochMillis),
+                reply -> ((Reply.Place) reply).offset(),
+                offset -> true);
+    }
+
+    static PeerQuestion<KeyPage> readKey(String partition, long from, int bytesMax, Buffer key) {
+        var request = new RecordCommand.ReadKey(partition, from, bytesMax, key);
+        return new PeerQuestion<>(request, KeyPage::of, KeyPage::isAtEnd);
+    }
+
+    CompletionStage<T> ask(
+            PeerLinks peers, NodeMetadata node, StoredSegment segment, boolean isPatient) {
+        var pinned = new PinnedCommand(segment.topic().id(), 0, command);
+        return (isPatient ? peers.ask(node, pinned) : peers.askBriefly(node, pinned))
+                .thenApply(reply -> decoder.apply(PeerReads.unlessRefused(segment, reply)));
+    }
+
+    static PeerQuestion<Optional<SegmentDumps.Dumped>> dump(
+            StoredSegment segment, long offset, int bytesMax) {
+        var dump =
+                new BackupCommand.Dump(segment.topic().name(), segment.number(), offset, bytesMax);
+        return new PeerQuestion<>(
+                segment.generation() == 0
+                        ? dump
+                        : new BackupCommand.DumpCompacted(dump, segment.generation()),
+                PeerQuestion::dumpedIn,
+                Optional::isEmpty);
+    }
+
+    private static Optional<SegmentDumps.Dumped> dumpedIn(Reply reply) {
+        return reply instanceof Reply.Batch batch
+                ? Optional.of(new SegmentDumps.Dumped(batch.entries(), batch.nextOffset()))
+                : Optional.empty();
+    }
+
+    static PeerQuestion<String> digest(StoredSegment segment, long offset, long count) {
+        return new PeerQuestion<>(
+                new BackupCommand.Digest(
+                        segment.topic().name(),
+                        segment.number(),
+                        segment.generation(),
+                        offset,
+                        count),
+                reply -> JsonText.parseObject(((Reply.Json) reply).text()).getString("sha256"),
+                digest -> true);
+    }
+}
