@@ -30,6 +30,7 @@ public final class ScriptedServer implements AutoCloseable {
     private final AtomicInteger connections = new AtomicInteger();
     private final List<Conversation> open = new CopyOnWriteArrayList<>();
     private final AtomicInteger probes = new AtomicInteger();
+    private volatile Reply probeReply = OLD_HELLO;
 
     private ScriptedServer(Vertx vertx, int port, BiConsumer<Conversation, Request> script) {
         server =
@@ -86,6 +87,11 @@ public final class ScriptedServer implements AutoCloseable {
      */
     public int probes() {
         return probes.get();
+    }
+
+    /** Sets the reply to the questions that {@link #probes} counts. */
+    public void answerProbesWith(Reply hello) {
+        probeReply = hello;
     }
 
     public int openConnections() {
@@ -159,7 +165,7 @@ public final class ScriptedServer implements AutoCloseable {
                         List<Request> batch = parser.parse(read);
                         if (isProbe(batch)) {
                             probes.incrementAndGet();
-                            reply(OLD_HELLO);
+                            reply(probeReply);
                             return;
                         }
                         requests.addAndGet(batch.size());
