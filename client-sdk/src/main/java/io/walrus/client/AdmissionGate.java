@@ -27,6 +27,11 @@ final class AdmissionGate {
         return false;
     }
 
+    WalrusClientException refusal() {
+        String why = this + " are already pending; wait for some to complete before sending more";
+        return WalrusClientException.notSent(WalrusClientException.Kind.OVERLOADED, why, null);
+    }
+
     /** Admits a request of no size that must not be refused. */
     void enterBeyondLimit() {
         requests.incrementAndGet();

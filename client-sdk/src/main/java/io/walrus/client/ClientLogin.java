@@ -49,11 +49,7 @@ final class ClientLogin {
         this.context = context;
         this.options = options;
         this.nanoClock = nanoClock;
-        this.pause =
-                new ReconnectBackoff(
-                        options.getReconnectPauseMillisMin(),
-                        options.getReconnectPauseMillisMax(),
-                        new Random());
+        this.pause = new ReconnectBackoff(options, new Random());
     }
 
     /** Returns whether a failure is a refused login that is still considered transient. */

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class ColdReads {
 
     /** The others lose little by waiting, since their downloads have already begun. */
-    private static final int IN_FLIGHT_MAX = LongPollConnections.IDLE_MAX;
+    private static final int IN_FLIGHT_MAX = ConnectionPool.IDLE_MAX;
 
     /** The connection on which the requests gave way. */
     interface Owner {
@@ -75,25 +75,24 @@ final class ColdReads {
     }
 
     /**
-     * Delivers a reply, unless its request has to be repeated.
+     * Takes over a request that may have to be repeated, and returns whether it has.
      *
      * @param inFlight the later requests that were sent
      * @param waiting the unsent requests, from which it removes those that it holds back
      */
-    void onReply(
+    boolean takesReply(
             PendingRequest request,
             Reply reply,
             Collection<PendingRequest> inFlight,
             Collection<PendingRequest> waiting) {
         Line line = lineOf(request);
         if (line == null && !GaveWay.is(reply)) {
-            delivery.reply(request, reply);
-            return;
+            return false;
         }
         Partition cursor = CursorOrder.cursorOf(request.command).orElse(null);
         if (cursor == null) {
             repeat(request);
-            return;
+            return true;
         }
         if (line == null) {
             line = open(cursor, reply, inFlight, waiting);
@@ -103,6 +102,7 @@ final class ColdReads {
         if (line.inFlight.isEmpty()) {
             repeatFirst(cursor, line);
         }
+        return true;
     }
 
     /** Stops waiting for the requests in flight, which have failed with their connection. */

@@ -4,7 +4,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.Partition;
@@ -65,11 +64,7 @@ final class IdempotentAppends {
         this.leaders = leaders;
         this.options = options;
         this.nanoClock = nanoClock;
-        this.pause =
-                new ReconnectBackoff(
-                        options.getReconnectPauseMillisMin(),
-                        options.getReconnectPauseMillisMax(),
-                        new Random());
+        this.pause = new ReconnectBackoff(options, new Random());
         this.gate = new AdmissionGate(options.getPendingMax(), options.getPendingBytesMax());
         this.producers = new TopicProducers(topic -> new TopicProducer(topic, this, any, leaders));
         this.resumingProducers =
@@ -88,10 +83,7 @@ final class IdempotentAppends {
                                 ? plain
                                 : new Command.AppendNumbered(topic, 1, 0, 0, plain.entries()));
         if (bytes > options.getFrameBytesMax()) {
-            return refuse(
-                    Kind.INVALID,
-                    "a request must be at most %d bytes (frameBytesMax), got %d; send smaller entries"
-                            .formatted(options.getFrameBytesMax(), bytes));
+            return Future.failedFuture(WalrusClientException.tooLarge(bytes, options));
         }
         long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(options.getRequestTimeoutMillis());
         return offer(producers, pending(plain, bytes, timeoutNanos));
@@ -127,14 +119,12 @@ final class IdempotentAppends {
         String topic = append.plain.topic();
         long bytes = append.bytes;
         if (!gate.tryEnter(bytes)) {
-            return refuse(
-                    Kind.OVERLOADED,
-                    gate + " are already pending; wait for some to complete before sending more");
+            return Future.failedFuture(gate.refusal());
         }
         // Looked at after the gate: close() waits for all that passed it.
         if (closed) {
             leave(bytes);
-            return refuse(Kind.CLOSED, "the client is closed");
+            return Future.failedFuture(WalrusClientException.closed());
         }
         String partition = TopicName.hasPartition(topic) ? Partition.of(topic).storedName() : topic;
         if (append.isConditionalOnKey()) {
@@ -145,10 +135,6 @@ final class IdempotentAppends {
             runOnEventLoop(producers::forgetIdle);
         }
         return append.promise.future();
-    }
-
-    private static Future<Place> refuse(Kind kind, String message) {
-        return Future.failedFuture(WalrusClientException.notSent(kind, message, null));
     }
 
     /** Accepts nothing more; completes when all that was accepted is answered. */

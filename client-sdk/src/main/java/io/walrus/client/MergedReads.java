@@ -29,7 +29,7 @@ final class MergedReads {
     /** The limit on batches that are being read or waiting for the stream, apart from waits. */
     private static final int BATCHES_MAX = 8;
 
-    private static final int WAITS_MAX = LongPollConnections.IDLE_MAX;
+    private static final int WAITS_MAX = ConnectionPool.IDLE_MAX;
 
     /** A partition that has missed a WAITANY cannot join the others until it ends. */
     private static final int SHARED_WAIT_MILLIS = 5_000;

@@ -95,8 +95,7 @@ final class PartitionRouter {
             return append.send(null);
         }
         if (isClosing) {
-            return Future.failedFuture(
-                    WalrusClientException.notSent(Kind.CLOSED, "the client is closed", null));
+            return Future.failedFuture(WalrusClientException.closed());
         }
         Context caller = Vertx.currentContext();
         // Held appends wait for earlier answers, which must not wait for a blocked worker thread.

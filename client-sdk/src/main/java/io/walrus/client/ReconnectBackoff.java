@@ -15,9 +15,9 @@ final class ReconnectBackoff {
     private final int millisMax;
     private final RandomGenerator random;
 
-    ReconnectBackoff(int millisMin, int millisMax, RandomGenerator random) {
-        this.millisMin = millisMin;
-        this.millisMax = Math.max(millisMin, millisMax);
+    ReconnectBackoff(WalrusClientOptions options, RandomGenerator random) {
+        this.millisMin = options.getReconnectPauseMillisMin();
+        this.millisMax = Math.max(millisMin, options.getReconnectPauseMillisMax());
         this.random = random;
     }
 

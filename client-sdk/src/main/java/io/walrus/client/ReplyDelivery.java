@@ -7,6 +7,8 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.function.Function;
 
 /**
  * Gives answers to callers on their own contexts: at once to those on this event loop, and to each
@@ -29,6 +31,14 @@ final class ReplyDelivery {
 
     void fail(PendingRequest request, WalrusClientException failure) {
         answer(request, () -> request.promise.fail(failure));
+    }
+
+    /** Empties a queue by failing its requests, and flushes. */
+    void failAll(Queue<PendingRequest> queue, Function<PendingRequest, WalrusClientException> why) {
+        for (PendingRequest request = queue.poll(); request != null; request = queue.poll()) {
+            fail(request, why.apply(request));
+        }
+        flush();
     }
 
     /** Passes on the outcome that a request had on another connection. */

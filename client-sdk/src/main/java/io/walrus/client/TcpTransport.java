@@ -12,8 +12,6 @@ import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
-import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.lang.System.Logger.Level;
@@ -26,7 +24,6 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongConsumer;
 
 /**
  * Commands over one TCP connection at a time, to the first address that is reachable.
@@ -34,40 +31,82 @@ import java.util.function.LongConsumer;
  * <p>{@link #send} may be called by any thread and only puts the request into an inbox; everything
  * else happens on one context, which takes all that one turn brought and writes it at once.
  * Requests wait here while there is no connection, and none that was written is ever written again,
- * unless the node has refused it; see {@link ColdReads} and {@link EndedLogin}.
+ * unless the node has refused it; see {@link Owner#takesReply} and {@link EndedLogin}.
  */
-final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.Owner {
+final class TcpTransport implements TcpSession.Owner {
+
+    /** May move requests to other connections; by default, it moves none. Called on the context. */
+    interface Owner {
+        /** Returns whether it has sent an unsent request on another connection. */
+        default boolean tryBypass(PendingRequest request) {
+            return false;
+        }
+
+        /** Returns whether it keeps a new request, to {@link TcpTransport#requeue} it later. */
+        default boolean holdBack(PendingRequest request) {
+            return false;
+        }
+
+        default boolean isHoldingBack() {
+            return false;
+        }
+
+        /** Returns whether it answers the request itself. It may also take waiting requests. */
+        default boolean takesReply(
+                PendingRequest request,
+                Reply reply,
+                Deque<PendingRequest> inFlight,
+                Deque<PendingRequest> waiting) {
+            return false;
+        }
+
+        default boolean isThrottled() {
+            return false;
+        }
+
+        /** Called each second while a reply is overdue. */
+        default void onLate() {}
+
+        default void onHello(JsonObject hello) {}
+
+        default void onProgress() {}
+
+        default void onLost() {}
+
+        /** Adds the requests that it still keeps, which then fail. May be called twice. */
+        default void onEnd(Deque<PendingRequest> unanswered) {}
+    }
+
+    /** Connections that share this look each host up once, and log each outage once. */
+    record Shared(
+            Context context, ClientLogin login, HostLookups hosts, AtomicBoolean isOutageLogged) {
+        Shared(Context context, ClientLogin login) {
+            this(context, login, new HostLookups(context.owner()), new AtomicBoolean());
+        }
+
+        Shared loginOnly() {
+            return new Shared(context, login);
+        }
+    }
 
     private final Vertx vertx;
     private final Context context;
     private final WalrusClientOptions options;
-    private final boolean isForLongPolls;
+    private final Owner owner;
     private final List<SocketAddress> addresses;
     private final ClientLogin login;
     private final TcpConnector connector;
-    private final TimeoutClock nanoClock;
-    private final ThrottleProbe probe;
-    private final BypassConnections bypass;
+    private final TimeoutClock nanoClock = new TimeoutClock(System::nanoTime);
     private final ReconnectBackoff pause;
     private final AdmissionGate gate;
     private final ReplyDelivery delivery;
-    private final LongPollConnections longPolls;
-    private final ColdReads coldReads;
-
-    /** Unlike those for long polls, these stay open until the pending requests have ended. */
-    private final LongPollConnections coldConnections;
-
     private final ConnectFailures connectFailures = new ConnectFailures();
-
-    /** Shared with the connections for long polls, so that a client logs each outage once. */
     private final AtomicBoolean isOutageLogged;
 
     private final Queue<PendingRequest> inbox = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean turnIsComing = new AtomicBoolean();
     private final AtomicBoolean closed = new AtomicBoolean();
     private final Promise<Void> ended = Promise.promise();
-    private final UndeployHook verticleEnd;
-    private volatile Future<Void> longPollsEnded = Future.succeededFuture();
 
     // From here on: read and written on the context only.
     private final Deque<PendingRequest> waiting = new ArrayDeque<>();
@@ -83,109 +122,42 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
     private int failedRounds;
     private long heardNanos;
     private long lastDeadlineNanos;
-    private long probedNanos;
+    private long reportedLateNanos = nanoClock.getAsLong();
 
-    /** False for the connections of a probe and between nodes, which no quota delays. */
-    private boolean mayBeThrottled = true;
-
-    private boolean mayBypass = true;
-    private LongConsumer whenThrottled = nanos -> {};
-
-    static TcpTransport create(Vertx vertx, Context eventLoop, WalrusClientOptions options) {
-        var login = new ClientLogin(eventLoop, options, System::nanoTime);
-        return new TcpTransport(
-                options, eventLoop, new HostLookups(vertx), login, new AtomicBoolean(), false);
-    }
-
-    /** Returns another connection of the same client. */
-    TcpTransport another(WalrusClientOptions changed) {
-        return new TcpTransport(
-                changed, context, new HostLookups(vertx), login, new AtomicBoolean(), false);
-    }
-
-    private TcpTransport(
-            WalrusClientOptions options,
-            Context context,
-            HostLookups hosts,
-            ClientLogin login,
-            AtomicBoolean isOutageLogged,
-            boolean isForLongPolls) {
-        this.isOutageLogged = isOutageLogged;
-        this.login = login;
-        this.isForLongPolls = isForLongPolls;
+    TcpTransport(Shared shared, WalrusClientOptions options, int addressIndex, Owner owner) {
+        this.context = shared.context();
         this.vertx = context.owner();
-        this.context = context;
-        this.connector = new TcpConnector(context, options, hosts, login);
+        this.login = shared.login();
+        this.isOutageLogged = shared.isOutageLogged();
+        this.connector = new TcpConnector(context, options, shared.hosts(), login);
         this.options = options;
+        this.owner = owner;
         this.addresses = options.socketAddresses();
-        this.nanoClock = new TimeoutClock(System::nanoTime);
-        this.probedNanos = nanoClock.getAsLong();
-        this.probe =
-                new ThrottleProbe(
-                        context,
-                        this::connectProbe,
-                        () -> mayBeThrottled && session != null && firstDue() != null,
-                        this::onThrottled);
-        this.bypass =
-                new BypassConnections(
-                        !options.isStoredOnce(), () -> sibling(options.getAddresses()));
-        this.pause =
-                new ReconnectBackoff(
-                        options.getReconnectPauseMillisMin(),
-                        options.getReconnectPauseMillisMax(),
-                        new Random());
+        this.addressIndex = addressIndex;
+        this.pause = new ReconnectBackoff(options, new Random());
         this.gate = new AdmissionGate(options.getPendingMax(), options.getPendingBytesMax());
         this.delivery = new ReplyDelivery(context, gate);
-        this.coldReads = new ColdReads(this, delivery);
-        this.coldConnections =
-                new LongPollConnections(context, () -> sibling(options.getAddresses()));
-        this.longPolls =
-                new LongPollConnections(
-                        context,
-                        () ->
-                                new TcpTransport(
-                                        options, context, hosts, login, isOutageLogged, true));
-        this.verticleEnd = UndeployHook.of(context, this::endWithVerticle);
     }
 
-    @Override
-    public Future<Reply> send(Command command) {
+    Future<Reply> send(Command command) {
         return send(command, options.getRequestTimeoutMillis());
     }
 
-    @Override
-    public Future<Reply> sendTry(Command command) {
-        return send(command, (options.getRequestTimeoutMillis() + 1) / 2);
-    }
-
-    private Future<Reply> send(Command command, long patienceMillis) {
-        return Measurements.request(
-                options.getMetrics(), command, isForLongPolls, enqueue(command, patienceMillis));
-    }
-
-    private Future<Reply> enqueue(Command command, long patienceMillis) {
+    Future<Reply> send(Command command, long patienceMillis) {
         long bytes = CommandWriter.bodyBytesMax(command);
         int limit = CommandWriter.bodyBytesLimit(command, options.getFrameBytesMax());
         if (bytes > Math.max(limit, CommandWriter.SMALL_BODY_BYTES_MAX)) {
-            return refuse(
-                    Kind.INVALID,
-                    "a request must be at most "
-                            + options.getFrameBytesMax()
-                            + " bytes (frameBytesMax), got "
-                            + bytes
-                            + "; send smaller entries");
+            return Future.failedFuture(WalrusClientException.tooLarge(bytes, options));
         }
         if (!gate.tryEnter(bytes)) {
             askForATurnIfEnding();
-            return refuse(
-                    Kind.OVERLOADED,
-                    gate + " are already pending; wait for some to complete before sending more");
+            return Future.failedFuture(gate.refusal());
         }
         // Looked at after the gate: close() waits for all that passed it.
         if (closed.get()) {
             gate.leave(bytes);
             askForATurnIfEnding();
-            return refuse(Kind.CLOSED, "the client is closed");
+            return Future.failedFuture(WalrusClientException.closed());
         }
         PendingRequest request =
                 new PendingRequest(
@@ -199,52 +171,6 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         return request.promise.future();
     }
 
-    @Override
-    public Future<Reply> resend(Command command) {
-        return longPolls.sendShared(command);
-    }
-
-    /** On a connection that has no other request at that time. */
-    @Override
-    public Future<Reply> sendApart(Command.Wait command) {
-        return longPolls.send(command);
-    }
-
-    @Override
-    public Future<Reply> sendApart(GroupCommand.Take command) {
-        return longPolls.send(command);
-    }
-
-    @Override
-    public Future<Reply> sendApart(Command.Wait wait, Command.Read read) {
-        return longPolls.exchange(connection -> connection.sendTogether(wait, read));
-    }
-
-    @Override
-    public Future<Reply> sendApart(PinnedCommand command) {
-        return longPolls.send(command);
-    }
-
-    @Override
-    public Future<Reply> sendApart(PinnedCommand wait, PinnedCommand read) {
-        return longPolls.exchange(connection -> connection.sendTogether(wait, read));
-    }
-
-    /**
-     * One round trip: the server starts the READ when the WAIT is over. An older server answers it
-     * at once, which costs the reader another round.
-     */
-    private Future<Reply> sendTogether(Command wait, Command read) {
-        Future<Reply> waited = send(wait);
-        Future<Reply> found = send(read);
-        return Future.join(waited, found)
-                .transform(
-                        both ->
-                                waited.failed() || waited.result() instanceof Reply.Err
-                                        ? waited
-                                        : found);
-    }
-
     /** Ends at once: what has no reply fails. */
     Future<Void> closeNow() {
         closed.set(true);
@@ -252,17 +178,8 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
                 turn -> {
                     takeTurn();
                     ending = true;
-                    bypass.close();
-                    coldConnections.close();
-                    coldReads.drainTo(waiting);
-                    waiting.forEach(
-                            request ->
-                                    delivery.fail(
-                                            request,
-                                            WalrusClientException.notSent(
-                                                    Kind.CLOSED, "the client is closed", null)));
-                    waiting.clear();
-                    delivery.flush();
+                    owner.onEnd(waiting);
+                    delivery.failAll(waiting, request -> WalrusClientException.closed());
                     if (session != null) {
                         session.abandon("the client is closed", null);
                     }
@@ -271,47 +188,31 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         return ended.future();
     }
 
-    private void endWithVerticle() {
-        longPollsEnded = longPolls.close();
-        closeNow();
-    }
-
-    /** Completes when nothing is sent any more: closed, or ended with its verticle. */
     Future<Void> ended() {
         return ended.future();
     }
 
-    @Override
-    public Future<Void> close() {
+    /** Refuses new requests, and ends when the pending ones are answered. */
+    Future<Void> close() {
         if (closed.compareAndSet(false, true)) {
-            longPollsEnded = longPolls.close();
             context.runOnContext(
                     turn -> {
                         ending = true;
                         takeTurn();
                     });
         }
-        return ended.future().eventually(() -> longPollsEnded);
+        return ended.future();
     }
 
     @Override
     public void onReply(TcpSession from, PendingRequest request, Reply reply) {
-        coldReads.onReply(request, reply, from.inFlight(), waiting);
+        if (!owner.takesReply(request, reply, from.inFlight(), waiting)) {
+            delivery.reply(request, reply);
+        }
     }
 
-    @Override
-    public void repeat(PendingRequest request, Handler<AsyncResult<Reply>> whenAnswered) {
-        long millis = millisLeft(request);
-        whenAnsweredElsewhere(
-                millis > 0
-                        ? coldConnections.exchange(
-                                connection -> connection.send(request.command, millis))
-                        : Future.failedFuture(notSentInTime()),
-                whenAnswered);
-    }
-
-    @Override
-    public void requeue(PendingRequest request) {
+    /** Queues a request that the owner has kept. */
+    void requeue(PendingRequest request) {
         if (millisLeft(request) > 0) {
             setDeadline(request);
             waiting.add(request);
@@ -320,7 +221,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         }
     }
 
-    private long millisLeft(PendingRequest request) {
+    long millisLeft(PendingRequest request) {
         return TimeUnit.NANOSECONDS.toMillis(request.deadlineNanos - nanoClock.getAsLong());
     }
 
@@ -332,13 +233,15 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         }
         failedRounds = 0;
         heardNanos = nanoClock.getAsLong();
-        probe.onProgress();
+        owner.onProgress();
         pump();
     }
 
     @Override
     public void onHello(Reply reply) {
-        probe.onHello(reply);
+        if (reply instanceof Reply.Json) {
+            owner.onHello(SessionCompression.helloIn(reply));
+        }
     }
 
     @Override
@@ -351,7 +254,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         login.refused(token);
         // The random pause keeps a user's connections from logging in all at once.
         failedRounds = 1;
-        if (!coldReads.isHoldingBack()) {
+        if (!owner.isHoldingBack()) {
             lastDeadlineNanos += refused.moveTo(waiting);
         }
     }
@@ -360,7 +263,6 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
     public void onLost(TcpSession from, String why, Throwable cause) {
         if (from == session) {
             session = null;
-            probe.onLost();
             stopRenewal.run();
         }
         String whyThere = why + " (" + from.address() + ")";
@@ -375,14 +277,14 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
                 logOutage();
             }
         }
-        failInFlight(from, whyThere, cause);
-        coldReads.onLost();
+        delivery.failAll(
+                from.inFlight(),
+                request ->
+                        WalrusClientException.sent(
+                                Kind.CONNECTION_LOST, request.command, whyThere, cause));
+        owner.onLost();
         failNumbered(whyThere, cause);
         pump();
-    }
-
-    private static Future<Reply> refuse(Kind kind, String message) {
-        return Future.failedFuture(WalrusClientException.notSent(kind, message, null));
     }
 
     /** The end waits for an empty gate, and a refused request may just have stood in it. */
@@ -407,9 +309,9 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
 
     private void takeInbox() {
         for (PendingRequest request = inbox.poll(); request != null; request = inbox.poll()) {
-            if (!tryBypass(request)) {
+            if (!owner.tryBypass(request)) {
                 setDeadline(request);
-                if (!coldReads.holdBack(request)) {
+                if (!owner.holdBack(request)) {
                     waiting.add(request);
                 }
             }
@@ -420,7 +322,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
     private void pump() {
         if (session != null) {
             // A backlog that never drains could make every new token expire before it arrives.
-            if (!probe.isThrottled() || latestRenewal.isComplete()) {
+            if (!owner.isThrottled() || latestRenewal.isComplete()) {
                 session.write(waiting);
             }
         } else if (!waiting.isEmpty() && !connecting) {
@@ -436,10 +338,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         if (ended.future().isComplete()) {
             return;
         }
-        verticleEnd.cancel();
-        probe.stop();
-        bypass.close();
-        coldConnections.close();
+        owner.onEnd(waiting);
         stopRenewal.run();
         TcpSession last = session;
         session = null;
@@ -481,7 +380,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         fresh.start();
         connecting = false;
         heardNanos = nanoClock.getAsLong();
-        probedNanos = heardNanos;
+        reportedLateNanos = heardNanos;
         session = fresh;
         if (options.renewsTokens()) {
             var renewal =
@@ -530,8 +429,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         return hello;
     }
 
-    @Override
-    public int compressedBytesMax() {
+    int compressedBytesMax() {
         return session == null ? 0 : session.compressedBytesMax();
     }
 
@@ -553,7 +451,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         logOutage();
         if (options.getConnectRoundsMax() > 0 && failedRounds >= options.getConnectRoundsMax()) {
             failedRounds = 0;
-            failWaiting(failure);
+            delivery.failAll(waiting, request -> cannotConnect(failure));
         }
         pump();
     }
@@ -581,23 +479,6 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
                     Level.WARNING,
                     "The Walrus client keeps retrying, but " + cannotConnect(null).getMessage());
         }
-    }
-
-    private void failWaiting(Throwable cause) {
-        for (PendingRequest request = waiting.poll(); request != null; request = waiting.poll()) {
-            delivery.fail(request, cannotConnect(cause));
-        }
-        delivery.flush();
-    }
-
-    private void failInFlight(TcpSession from, String why, Throwable cause) {
-        Deque<PendingRequest> orphans = from.inFlight();
-        for (PendingRequest request = orphans.poll(); request != null; request = orphans.poll()) {
-            delivery.fail(
-                    request,
-                    WalrusClientException.sent(Kind.CONNECTION_LOST, request.command, why, cause));
-        }
-        delivery.flush();
     }
 
     /** They must not pass those that were in flight. */
@@ -634,61 +515,37 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         lastDeadlineNanos = request.deadlineNanos;
     }
 
-    /** Only another node is told the store. */
     private Optional<String> checkServer(JsonObject hello) {
-        mayBeThrottled &= !hello.containsKey("store");
-        probe.onHello(hello);
+        owner.onHello(hello);
         return options.getServerCheck().mismatch(hello);
     }
 
-    /** Stops another clock together with its own. Call it before the first request. */
-    TcpTransport alsoStopping(TimeoutClock clock) {
-        whenThrottled = clock::stopFor;
-        return this;
+    int addressIndex() {
+        return addressIndex;
     }
 
-    @Override
-    public boolean checkThrottled() {
-        probedNanos = nanoClock.getAsLong();
-        probe.start();
-        return probe.isThrottled();
+    ReplyDelivery delivery() {
+        return delivery;
     }
 
-    private TcpTransport connectProbe() {
-        TcpTransport connection = sibling(List.of(options.getAddresses().get(addressIndex)));
-        connection.mayBeThrottled = false;
-        return connection;
+    /** Returns whether it is connected and has unanswered requests. */
+    boolean isBusy() {
+        return session != null && firstDue() != null;
     }
 
-    /** Returns a connection that starts at the same node, and neither logs nor counts anything. */
-    private TcpTransport sibling(List<String> to) {
-        var quiet =
-                new WalrusClientOptions(options)
-                        .setAddresses(to)
-                        .setConnectRoundsMax(1)
-                        .setMetrics(ClientMetrics.NONE);
-        TcpTransport connection = another(quiet);
-        connection.addressIndex = addressIndex % to.size();
-        connection.mayBypass = false;
-        return connection;
+    void reportLate() {
+        reportedLateNanos = nanoClock.getAsLong();
+        owner.onLate();
     }
 
-    private void onThrottled(long stopNanos) {
-        nanoClock.stopFor(stopNanos);
-        whenThrottled.accept(stopNanos);
-        waiting.removeIf(this::tryBypass);
+    /** Also offers the unsent requests to the owner again. */
+    void pauseTimeouts(long nanos) {
+        nanoClock.stopFor(nanos);
+        waiting.removeIf(owner::tryBypass);
     }
 
-    private boolean tryBypass(PendingRequest request) {
-        if (!probe.isThrottled() || !mayBypass || !bypass.takes(request.command)) {
-            return false;
-        }
-        whenAnsweredElsewhere(
-                bypass.send(request.command), answer -> delivery.complete(request, answer));
-        return true;
-    }
-
-    private void whenAnsweredElsewhere(Future<Reply> reply, Handler<AsyncResult<Reply>> handler) {
+    /** Runs a handler that answers or queues requests, in a later turn of the context. */
+    void whenAnsweredElsewhere(Future<Reply> reply, Handler<AsyncResult<Reply>> handler) {
         reply.onComplete(
                 answer ->
                         context.runOnContext(
@@ -700,11 +557,11 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
     }
 
     /** Returns when a request is late enough to ask whether a quota delays it. */
-    private long probeNanos(PendingRequest request) {
+    private long lateNanos(PendingRequest request) {
         long expectedNanos =
                 request.calledNanos + TimeUnit.MILLISECONDS.toNanos(request.command.waitMillis());
-        return probedNanos
-                + Math.max(0, expectedNanos - probedNanos)
+        return reportedLateNanos
+                + Math.max(0, expectedNanos - reportedLateNanos)
                 + ThrottleProbe.INTERVAL_NANOS;
     }
 
@@ -714,8 +571,8 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
             return;
         }
         long dueNanos = next.deadlineNanos;
-        if (mayBeThrottled && probeNanos(next) - dueNanos < 0) {
-            dueNanos = probeNanos(next);
+        if (lateNanos(next) - dueNanos < 0) {
+            dueNanos = lateNanos(next);
         }
         if (timerIsSet && timerDueNanos - dueNanos <= 0) {
             return;
@@ -752,8 +609,8 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
             delivery.fail(request, session == null ? cannotConnect(null) : notSentInTime());
         }
         PendingRequest next = firstDue();
-        if (next != null && (probe.isThrottled() || probeNanos(next) - now <= 0)) {
-            checkThrottled();
+        if (next != null && (owner.isThrottled() || lateNanos(next) - now <= 0)) {
+            reportLate();
         }
         delivery.flush();
     }
@@ -774,10 +631,9 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
         silent.abandon("an earlier request timed out", null);
     }
 
-    @Override
-    public void closeIfSilent(long millis) {
+    void closeIfSilent(long millis) {
         PendingRequest oldest = session == null ? null : session.inFlight().peek();
-        if (oldest == null || probe.isThrottled()) {
+        if (oldest == null) {
             return;
         }
         long now = nanoClock.getAsLong();
@@ -803,7 +659,7 @@ final class TcpTransport implements NodeConnection, TcpSession.Owner, ColdReads.
                 cause);
     }
 
-    private WalrusClientException notSentInTime() {
+    WalrusClientException notSentInTime() {
         return WalrusClientException.notSent(
                 Kind.TIMED_OUT,
                 "waited "

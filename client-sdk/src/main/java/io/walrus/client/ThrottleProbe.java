@@ -88,14 +88,16 @@ final class ThrottleProbe {
                 .onSuccess(answer -> onAnswer(asked, answer));
     }
 
-    /** Notes whether the node supports quotas, and returns whether it throttles the user. */
-    boolean onHello(Reply reply) {
+    private boolean onHello(Reply reply) {
         return reply instanceof Reply.Json && onHello(SessionCompression.helloIn(reply));
     }
 
+    /** Notes whether the node supports quotas, and returns whether it throttles the user. */
     boolean onHello(JsonObject hello) {
+        // Only another node is told the store, and no quota delays a node.
         mayHaveQuotas =
-                hello.getValue("verbs") instanceof JsonArray verbs
+                hello.getValue("store") == null
+                        && hello.getValue("verbs") instanceof JsonArray verbs
                         && verbs.contains(Verb.POLSET.name());
         return mayHaveQuotas && Boolean.TRUE.equals(hello.getValue("throttled"));
     }

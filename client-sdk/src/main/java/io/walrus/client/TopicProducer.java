@@ -125,7 +125,7 @@ final class TopicProducer {
     void abandon() {
         takeInbox();
         appends.unpark();
-        var closed = WalrusClientException.notSent(Kind.CLOSED, "the client is closed", null);
+        var closed = WalrusClientException.closed();
         appends.waiting().forEach(append -> giveUp(append, closed));
     }
 

@@ -77,7 +77,7 @@ final class TransactionPool {
 
     private void enqueue(String id, TransactionRun<?> run) {
         if (isClosed) {
-            run.refuse(closed());
+            run.refuse(WalrusClientException.closed());
         } else if (!id.isEmpty() && byId.size() >= IDS_MAX && !byId.containsKey(id)) {
             run.refuse(
                     WalrusClientException.notSent(
@@ -93,11 +93,7 @@ final class TransactionPool {
     /** Aborts the transactions that have not begun to commit, so that they block no reader. */
     void close() {
         isClosed = true;
-        List.copyOf(running).forEach(run -> run.abandon(closed()));
-    }
-
-    private static WalrusClientException closed() {
-        return WalrusClientException.notSent(Kind.CLOSED, "the client is closed", null);
+        List.copyOf(running).forEach(run -> run.abandon(WalrusClientException.closed()));
     }
 
     /**

@@ -96,7 +96,7 @@ final class VerbClient implements WalrusClient {
     static VerbClient create(Vertx vertx, WalrusClientOptions options) {
         Context eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
         var appendClock = new TimeoutClock(System::nanoTime);
-        var transport = TcpTransport.create(vertx, eventLoop, options).alsoStopping(appendClock);
+        var transport = ConnectionRouter.create(eventLoop, options).alsoStopping(appendClock);
         SocketAddress server = options.socketAddresses().get(0);
         if (!options.isStoredOnce()) {
             return new VerbClient(vertx, transport, null, options, server, null);
@@ -104,7 +104,7 @@ final class VerbClient implements WalrusClient {
         var leaders =
                 new LeaderConnections(
                         transport,
-                        address -> connectionTo(address, transport, appendClock, options),
+                        transport::toLeader,
                         System::nanoTime,
                         (millis, work) ->
                                 vertx.setTimer(
@@ -126,21 +126,6 @@ final class VerbClient implements WalrusClient {
         var inProcess = new InProcessTransport(eventLoop, given, link, options);
         var transport = new CallerContextTransport(vertx, inProcess, metrics);
         return new VerbClient(vertx, transport, inProcess.appends(), options, null, inProcess);
-    }
-
-    private static NodeConnection connectionTo(
-            String address,
-            TcpTransport any,
-            TimeoutClock appendClock,
-            WalrusClientOptions options) {
-        boolean isTheOnlyOne = options.getAddresses().equals(List.of(address));
-        return isTheOnlyOne || !options.isStraightToLeaders()
-                ? any
-                : any.another(
-                                new WalrusClientOptions(options)
-                                        .setAddresses(List.of(address))
-                                        .setConnectRoundsMax(1))
-                        .alsoStopping(appendClock);
     }
 
     @Override

@@ -126,6 +126,16 @@ public class WalrusClientException extends RuntimeException {
                 cause);
     }
 
+    static WalrusClientException closed() {
+        return notSent(Kind.CLOSED, "the client is closed", null);
+    }
+
+    static WalrusClientException tooLarge(long bytes, WalrusClientOptions options) {
+        String why =
+                "a request must be at most %s bytes (frameBytesMax), got %s; send smaller entries";
+        return notSent(Kind.INVALID, why.formatted(options.getFrameBytesMax(), bytes), null);
+    }
+
     /** An append that was sent until its time was up, and may be stored. */
     static WalrusClientException open(Command command, WalrusClientException last) {
         return new WalrusClientException(

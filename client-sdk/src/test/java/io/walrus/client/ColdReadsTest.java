@@ -96,6 +96,6 @@ final class ColdReadsTest implements ColdReads.Owner {
     }
 
     private void receive(Reply reply) {
-        cold.onReply(inFlight.remove(), reply, inFlight, waiting);
+        assertThat(cold.takesReply(inFlight.remove(), reply, inFlight, waiting)).isTrue();
     }
 }

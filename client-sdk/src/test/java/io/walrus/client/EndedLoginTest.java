@@ -53,7 +53,7 @@ final class EndedLoginTest {
     @Test
     void refusedAppendsAreRepeatedOnceAndInOrder() {
         options.setInFlightMax(5);
-        TcpTransport client =
+        ConnectionRouter client =
                 refusing((connection, request) -> connection == 1 && numberOf(request) >= 3);
 
         List<Future<Reply>> replies = inOneTurn(20, number -> client.send(put(number)));
@@ -64,7 +64,7 @@ final class EndedLoginTest {
 
     @Test
     void overtakenAppendIsNotRepeated() {
-        TcpTransport client =
+        ConnectionRouter client =
                 refusing((connection, request) -> connection == 1 && numberOf(request) == 1);
 
         List<Future<Reply>> replies = inOneTurn(3, number -> client.send(put(number)));
@@ -86,7 +86,7 @@ final class EndedLoginTest {
                                 default -> connection.reply(Reply.ok());
                             }
                         });
-        TcpTransport client = clientOf(server);
+        ConnectionRouter client = clientOf(server);
 
         List<Future<Reply>> replies = inOneTurn(2, number -> client.send(put(number)));
 
@@ -98,7 +98,7 @@ final class EndedLoginTest {
 
     @Test
     void requestThatNoLoginAllowsGetsItsRefusal() {
-        TcpTransport client = refusing((connection, request) -> request instanceof Command.Put);
+        ConnectionRouter client = refusing((connection, request) -> request instanceof Command.Put);
 
         assertThat(await(client.send(put(0)))).isEqualTo(REFUSAL);
     }
@@ -106,7 +106,8 @@ final class EndedLoginTest {
     @Test
     void tokenWorksOnceTheNodeKnowsIt() {
         var isKnown = new AtomicBoolean();
-        TcpTransport client = refusing((connection, request) -> connection == 1 || !isKnown.get());
+        ConnectionRouter client =
+                refusing((connection, request) -> connection == 1 || !isKnown.get());
         assertThat(await(client.send(put(0)))).isEqualTo(REFUSAL);
 
         isKnown.set(true);
@@ -116,7 +117,7 @@ final class EndedLoginTest {
 
     @Test
     void revokedClientDoesNotContinueAnonymously() {
-        TcpTransport client =
+        ConnectionRouter client =
                 refusing(
                         (connection, request) ->
                                 connection == 1
@@ -174,7 +175,7 @@ final class EndedLoginTest {
     }
 
     /** The predicate gets the number of the connection, from 1. */
-    private TcpTransport refusing(BiPredicate<Integer, Request> isRefused) {
+    private ConnectionRouter refusing(BiPredicate<Integer, Request> isRefused) {
         return clientOf(
                 ScriptedServer.start(
                         vertx,
@@ -192,8 +193,8 @@ final class EndedLoginTest {
                         }));
     }
 
-    private TcpTransport clientOf(ScriptedServer server) {
-        return TcpTransport.create(vertx, context, options.setAddresses(server.address()));
+    private ConnectionRouter clientOf(ScriptedServer server) {
+        return ConnectionRouter.create(context, options.setAddresses(server.address()));
     }
 
     private <T> List<T> inOneTurn(int count, IntFunction<T> call) {

@@ -74,7 +74,7 @@ class LongPollConnectionsTest {
     void resentRequestsShareAConnectionOfTheirOwn() {
         ScriptedServer server = ScriptedServer.answering(vertx, request -> Reply.ok());
         var options = new WalrusClientOptions().setAddresses(server.address());
-        var transport = TcpTransport.create(vertx, vertx.getOrCreateContext(), options);
+        var transport = ConnectionRouter.create(vertx.getOrCreateContext(), options);
         var command = new Command.Register("t");
 
         await(
@@ -140,7 +140,7 @@ class LongPollConnectionsTest {
         assertThat(server.connections()).isEqualTo(WAITING);
         Awaitility.await()
                 .atMost(Duration.ofSeconds(30))
-                .until(() -> server.openConnections() <= LongPollConnections.IDLE_MAX);
+                .until(() -> server.openConnections() <= ConnectionPool.IDLE_MAX);
         await(client.close());
         Awaitility.await()
                 .atMost(Duration.ofSeconds(30))

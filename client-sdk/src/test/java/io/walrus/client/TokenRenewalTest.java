@@ -53,7 +53,7 @@ final class TokenRenewalTest {
                         .setAddresses("127.0.0.1:" + port)
                         .setRequestTimeoutMillis(60_000)
                         .setTokenSupplier(TokenRenewalTest::dueToken);
-        TcpTransport transport = TcpTransport.create(vertx, vertx.getOrCreateContext(), options);
+        ConnectionRouter transport = ConnectionRouter.create(vertx.getOrCreateContext(), options);
         transport.send(new Command.Register("first"));
         await().until(() -> questions.get() > 1 && backlog.size() > 2);
 

@@ -126,7 +126,11 @@ class WalrusClientOptionsTest {
     @Test
     void pauseGrowsWithFailuresAndStaysInItsBounds() {
         ReconnectBackoff pause =
-                new ReconnectBackoff(50, 2_000, RandomGenerator.of("L64X128MixRandom"));
+                new ReconnectBackoff(
+                        new WalrusClientOptions()
+                                .setReconnectPauseMillisMin(50)
+                                .setReconnectPauseMillisMax(2_000),
+                        RandomGenerator.of("L64X128MixRandom"));
         for (int failed = 0; failed < 100; failed++) {
             long ceiling = Math.min(2_000, 50L << Math.min(failed, 20));
             assertThat(pause.millis(failed)).isBetween(50L, ceiling);
