@@ -5,7 +5,6 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.ReadRule;
 import io.walrus.node.adapter.tcp.SessionlessRequests;
 import io.walrus.node.assembly.data.DataPlaneWiring;
-import io.walrus.node.assembly.maintenance.Maintenance;
 import io.walrus.node.observe.status.HealthCheck;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.peer.PeerLinks;
@@ -16,6 +15,7 @@ import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.storage.write.LeasedWrites;
 import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.storage.write.WriteGate;
+import io.walrus.node.task.Maintenance;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
@@ -232,7 +232,7 @@ final class Node {
         Maintenance maintenance = plane.maintenance();
         member.onChange(maintenance::onChange);
         maintenance.start();
-        maintenance.startTimers(process, options);
+        maintenance.startTimers(process, options.leaseSyncMillis(), options.monitorMillis());
         cluster.time.note("node " + id() + " serves as " + member.holder);
     }
 

@@ -70,7 +70,8 @@ public final class RoutingVerticle extends VerticleBase {
         plane = created;
         subscription = metadata.onChange(created.maintenance()::onChange);
         created.maintenance().start();
-        created.maintenance().startTimers(scheduler, options);
+        created.maintenance()
+                .startTimers(scheduler, options.leaseSyncMillis(), options.monitorMillis());
         return created;
     }
 
@@ -92,7 +93,7 @@ public final class RoutingVerticle extends VerticleBase {
         if (plane == null) {
             return Future.succeededFuture();
         }
-        CompletableFuture<Void> stored = plane.maintenance().storeCursors().toCompletableFuture();
+        CompletableFuture<Void> stored = plane.cursors().storeAll().toCompletableFuture();
         return Future.fromCompletionStage(
                         stored.orTimeout(CURSORS_MILLIS_MAX, TimeUnit.MILLISECONDS))
                 .otherwiseEmpty();
@@ -100,7 +101,7 @@ public final class RoutingVerticle extends VerticleBase {
 
     /** Ends all long polls, now and later, so that they do not delay a shutdown. */
     public void stopWaiting() {
-        plane().ifPresent(open -> open.maintenance().stopWaiting());
+        plane().ifPresent(open -> open.waiters().stop());
     }
 
     /** Ends the background work, after any start in progress. Requests are still routed. */

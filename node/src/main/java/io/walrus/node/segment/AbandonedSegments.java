@@ -10,6 +10,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.task.MaintainedPart;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -24,7 +25,7 @@ import java.util.stream.Stream;
  * valid even if a node returns. The seal records no size, which tells a returning node to keep its
  * copy. Only the monitor's thread uses an instance.
  */
-public final class AbandonedSegments {
+public final class AbandonedSegments implements MaintainedPart {
     private static final System.Logger LOG = System.getLogger(AbandonedSegments.class.getName());
     private static final int SEALS_PER_ROUND_MAX = 1_000;
 
@@ -37,6 +38,7 @@ public final class AbandonedSegments {
     }
 
     /** Waits one round after a removal, in which the removing node can record the loss itself. */
+    @Override
     public void monitor() {
         ClusterMetadata view = metadata.view();
         Set<Integer> before = lastMembers;

@@ -5,6 +5,7 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Ticker;
 import java.lang.System.Logger.Level;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -23,7 +25,7 @@ import java.util.function.Supplier;
  * <p>Any thread; nothing blocks. The lock guards the reasons, and keeps the requests to the
  * metadata in the order of their changes.
  */
-public final class Drain {
+public final class Drain implements MaintainedPart {
 
     private static final System.Logger LOG = System.getLogger(Drain.class.getName());
 
@@ -79,8 +81,9 @@ public final class Drain {
     }
 
     /** Runs while this node cannot write, and until it takes segments again. */
-    public Ticker ticker() {
-        return ticker;
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.SLOW, ticker);
     }
 
     private synchronized boolean tick() {

@@ -6,6 +6,7 @@ import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Ticker;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -29,7 +31,7 @@ import java.util.function.Supplier;
  *
  * <p>Any thread. The lock guards the lists of segments and is never held during a rollover.
  */
-public final class LeadershipTransfer {
+public final class LeadershipTransfer implements MaintainedPart {
 
     private static final int CONCURRENT_MAX = RolloverQueue.RUNNING_MAX;
 
@@ -110,6 +112,7 @@ public final class LeadershipTransfer {
     }
 
     /** Adds the topics that this node became leader of, and goes on. */
+    @Override
     public void onChange(ViewChange change) {
         synchronized (this) {
             if (done == null) {
@@ -128,8 +131,9 @@ public final class LeadershipTransfer {
     }
 
     /** Retries while segments remain to be moved. */
-    public Ticker ticker() {
-        return ticker;
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.FAST, ticker);
     }
 
     private boolean tick() {

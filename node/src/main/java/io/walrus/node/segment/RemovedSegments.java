@@ -8,6 +8,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.SetAsideCopies;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * crash in the middle leaves copies that the next start deletes. It spares the copies that are
  * {@linkplain SetAsideCopies set aside}. Any thread; nothing blocks.
  */
-public final class RemovedSegments {
+public final class RemovedSegments implements MaintainedPart {
 
     private final SegmentStore store;
     private final Replicas replicas;
@@ -101,10 +103,12 @@ public final class RemovedSegments {
     }
 
     /** Checks the whole store for a while after each removal. */
-    public Ticker ticker() {
-        return sweeps.ticker();
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.MONITOR, sweeps.ticker());
     }
 
+    @Override
     public void stop() {
         deletions.stop();
     }

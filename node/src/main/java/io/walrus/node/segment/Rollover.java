@@ -19,6 +19,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.Ticker;
 import io.walrus.protocol.ErrorCode;
@@ -32,6 +33,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -47,7 +49,7 @@ import java.util.function.Supplier;
  * <p>An idle topic takes a shorter way that touches no log. An unused segment is moved to the next
  * leader, and one whose writer was never opened is sealed in the metadata only.
  */
-public final class Rollover {
+public final class Rollover implements MaintainedPart {
 
     /** Stops a topic's shared cursor while the next leader takes it over. */
     public interface Cursors {
@@ -258,8 +260,9 @@ public final class Rollover {
     }
 
     /** Calls {@link #retry} while there are failed rollovers. */
-    public Ticker ticker() {
-        return ticker;
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.FAST, ticker);
     }
 
     /** Retries failed rollovers. */

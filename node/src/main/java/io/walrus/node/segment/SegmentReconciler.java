@@ -10,6 +10,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.MaintainedPart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,7 @@ import java.util.stream.Stream;
  * recovered count and the next one begins. The same happens to a segment that was taken from this
  * node while it did not answer. Where a segment has other replicas, these find its count together.
  */
-public final class SegmentReconciler {
+public final class SegmentReconciler implements MaintainedPart {
     /** With more segments and cursors than this, new ones start in shared files. */
     private static final int SHARED_FILES_ABOVE = 256;
 
@@ -56,11 +57,8 @@ public final class SegmentReconciler {
         this.removed = removed;
     }
 
-    /**
-     * @return whether topics may have been deleted since the last change. That is true for the
-     *     first change, since topics may have been deleted while this node was down
-     */
-    public boolean onChange(ViewChange change) {
+    @Override
+    public void onChange(ViewChange change) {
         ClusterMetadata view = change.view();
         if (view.featureLevel() >= FeatureLevel.BATCHES) {
             // Earlier releases cannot open a log with shared files, nor join at this level.
@@ -85,7 +83,6 @@ public final class SegmentReconciler {
             removed.sweepLater();
         }
         reconcile(view, topicsIn(view, change).toList());
-        return isFirst || !lost.isEmpty();
     }
 
     private static Stream<TopicMetadata> topicsIn(ClusterMetadata view, ViewChange change) {

@@ -5,7 +5,7 @@ import java.util.function.BiConsumer;
 
 /**
  * A part of a node that has work which no request triggers. The wiring registers it once with
- * {@code Maintenance}, which calls the parts in the order of their registration. No method may
+ * {@link Maintenance}, which calls the parts in the order of their registration. No method may
  * block.
  */
 public interface MaintainedPart {
@@ -24,13 +24,18 @@ public interface MaintainedPart {
     default void addTickers(BiConsumer<Period, Ticker> tickers) {}
 
     /** Called once when the store and the metadata are open, before the first change. */
-    default void start() {}
+    default void onStart() {}
 
     /**
      * Follows the metadata. Changes arrive one at a time on any thread, concurrently with the
-     * tickers, and may name topics that have not changed.
+     * tickers.
      */
     default void onChange(ViewChange change) {}
+
+    /** Checks a few topics that have not changed, in case the trigger of some work was lost. */
+    default void onSweep(ViewChange topics) {
+        onChange(topics);
+    }
 
     /** Called on the scheduler's thread at each monitor interval after the start. */
     default void monitor() {}

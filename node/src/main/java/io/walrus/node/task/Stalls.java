@@ -6,13 +6,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
 /**
  * Tracks the seals, copies and rollovers of a node across their retries, and reports those that
  * make no progress. Thread-safe.
  */
-public final class Stalls {
+public final class Stalls implements MaintainedPart {
 
     /** Longer than a failover takes, including the election of a metadata leader. */
     public static final long STALLED_MILLIS = 10_000;
@@ -72,8 +73,9 @@ public final class Stalls {
     }
 
     /** Runs while any work is tracked. */
-    public Ticker ticker() {
-        return ticker;
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.SLOW, ticker);
     }
 
     /** Forgets finished work, and logs work that has stalled without failing. */

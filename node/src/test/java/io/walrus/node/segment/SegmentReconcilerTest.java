@@ -1,5 +1,6 @@
 package io.walrus.node.segment;
 
+import static io.walrus.node.task.PartTickers.tickerOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.MetadataCommand;
@@ -72,7 +73,7 @@ class SegmentReconcilerTest {
                                 replicas,
                                 reconciler,
                                 topic -> false));
-        assertThat(reconciler.onChange(ViewChange.whole(metadata.view()))).isTrue();
+        reconciler.onChange(ViewChange.whole(metadata.view()));
         removed.onChange(ViewChange.whole(metadata.view()));
     }
 
@@ -90,19 +91,18 @@ class SegmentReconcilerTest {
         metadata.apply(new MetadataCommand.DeleteTopic(topic, id));
     }
 
-    private boolean told(String... topics) {
+    private void told(String... topics) {
         var change = new ViewChange(metadata.view(), Optional.of(Set.of(topics)));
-        boolean hasLostTopics = reconciler.onChange(change);
+        reconciler.onChange(change);
         removed.onChange(change);
         scheduler.advance(1_000);
-        return hasLostTopics;
     }
 
     @Test
     void newTopicHasNoWriterAndNoStream() {
         create("a");
 
-        assertThat(told("a")).isFalse();
+        told("a");
 
         assertThat(open.store().writers().isWritable(firstOf("a"))).isFalse();
         assertThat(open.store().topics()).isEmpty();
@@ -123,7 +123,7 @@ class SegmentReconcilerTest {
                 .join();
         assertThat(open.store().topics()).contains(gone.topic());
 
-        removed.ticker().tick();
+        tickerOf(removed).tick();
 
         assertThat(open.store().topics()).isEmpty();
     }
@@ -144,11 +144,11 @@ class SegmentReconcilerTest {
 
         delete("t0");
         told("t0");
-        removed.ticker().tick();
+        tickerOf(removed).tick();
         assertThat(open.store().segments()).containsExactly(unnamed);
 
         scheduler.advance(20_000);
-        removed.ticker().tick();
+        tickerOf(removed).tick();
         assertThat(open.store().segments()).isEmpty();
     }
 
@@ -169,7 +169,7 @@ class SegmentReconcilerTest {
         StoredTopic gone = StoredTopic.of(metadata.view().topic("a").orElseThrow());
         assertThat(open.store().topics()).contains(gone);
         delete("a");
-        assertThat(told("a")).isTrue();
+        told("a");
         assertThat(open.store().topics()).doesNotContain(gone);
     }
 
@@ -181,7 +181,7 @@ class SegmentReconcilerTest {
         StoredTopic gone = StoredTopic.of(metadata.view().topic("a").orElseThrow());
         delete("a");
         create("a");
-        assertThat(told("a")).isTrue();
+        told("a");
         write("a");
         StoredTopic next = StoredTopic.of(metadata.view().topic("a").orElseThrow());
         assertThat(open.store().topics()).contains(next).doesNotContain(gone);

@@ -31,7 +31,6 @@ import io.walrus.node.adapter.verb.TopicHandlers;
 import io.walrus.node.adapter.verb.TransactionHandlers;
 import io.walrus.node.adapter.verb.VerbTable;
 import io.walrus.node.adapter.verb.WaitHandlers;
-import io.walrus.node.assembly.maintenance.Maintenance;
 import io.walrus.node.operation.append.AppendRouter;
 import io.walrus.node.operation.append.PartitionTransactions;
 import io.walrus.node.operation.backup.BackupPauses;
@@ -69,6 +68,7 @@ import io.walrus.node.routing.Router;
 import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.routing.wait.Watches;
+import io.walrus.node.segment.AbandonedSegments;
 import io.walrus.node.segment.Drain;
 import io.walrus.node.segment.LeadershipTransfer;
 import io.walrus.node.segment.RemovedSegments;
@@ -113,6 +113,7 @@ import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits;
+import io.walrus.node.task.Maintenance;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
@@ -464,31 +465,35 @@ public final class DataPlaneWiring {
                                 topic -> waiters.isAwaited(Waiters.Event.RECOVERY, topic)));
         var tiering =
                 new TieringWork(tieringNode, witnesses, cleaning.old(), cleaner::pausedMillis);
-        this.maintenance =
-                new Maintenance(
-                        metadata,
-                        peers,
-                        stalls,
-                        new Maintenance.Segments(
-                                reconciler, rollover, transfer, drain, removed, retention, cleaner),
-                        new Maintenance.Copies(
-                                replication,
-                                replicaMonitor,
-                                new UnreplicatedSegments(self, metadata, rollover),
-                                new CursorRepair(metadata, store.cursors(), dataPlane),
-                                rebalancer,
-                                packer,
-                                scrubber,
-                                tiering,
-                                registration),
-                        new Maintenance.Requests(
-                                appends,
-                                waiters,
-                                cursors,
-                                groups,
-                                coordinators,
-                                participants,
-                                restores));
+        this.maintenance = new Maintenance(metadata);
+        maintenance.addMonitor(() -> peers.keepOnly(metadata.view().nodes().values()));
+        maintenance.add(new AbandonedSegments(metadata));
+        maintenance.add(retention);
+        maintenance.add(cleaner);
+        maintenance.add(groups);
+        maintenance.add(coordinators);
+        maintenance.add(participants);
+        maintenance.add(reconciler);
+        maintenance.add(cursors);
+        maintenance.add(rollover);
+        maintenance.add(removed);
+        maintenance.add(transfer);
+        maintenance.add(drain);
+        maintenance.add(new UnreplicatedSegments(self, metadata, rollover));
+        maintenance.add(replicaMonitor);
+        maintenance.add(rebalancer);
+        maintenance.add(packer);
+        maintenance.add(scrubber);
+        maintenance.add(tiering);
+        maintenance.add(registration);
+        maintenance.add(new CursorRepair(metadata, store.cursors(), dataPlane));
+        maintenance.add(stalls);
+        maintenance.add(appends);
+        // Waiting requests retry once the parts above have seen a change.
+        maintenance.add(waiters);
+        maintenance.add(restores);
+        // Its stop fails whatever waits for a replica, so the parts that would retry stop first.
+        maintenance.add(replication);
 
         store.whenDamaged(replicaMonitor::onDamage);
         store.reads().agreedCount(this::countOf);
@@ -524,6 +529,10 @@ public final class DataPlaneWiring {
     /** Returns the named cursors of a partition, with their latest commits. */
     public CompletionStage<Map<String, CursorPosition>> namedCursors(TopicMetadata partition) {
         return operations.named().positions(partition);
+    }
+
+    public SharedCursors cursors() {
+        return operations.shared();
     }
 
     public ChangeWarnings warnings() {

@@ -27,6 +27,7 @@ import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Ticker;
 import io.walrus.protocol.ErrorCode;
@@ -38,6 +39,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -48,7 +50,7 @@ import java.util.function.LongSupplier;
  * <p>Appends of clients, of other nodes and of clients that mean one segment only have separate
  * queues, since each kind waits for something else. Any thread; nothing blocks.
  */
-public final class AppendRouter {
+public final class AppendRouter implements MaintainedPart {
 
     /** A marker waits this long for its segment's writer, and is then sent again. */
     private static final long MARKER_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -78,6 +80,10 @@ public final class AppendRouter {
     private final KeylessAppends keyless = new KeylessAppends();
     private final PartitionTransactions transactions;
     private final Ticker ticker = new Ticker(this::tick);
+
+    /**
+     * Runs while this node's disk hangs, and answers the appends that have waited too long for it.
+     */
     private final Ticker hangTicker = new Ticker(this::abandonIfDiskHangs);
 
     /** Deleted topics whose queues were still in use. */
@@ -210,13 +216,6 @@ public final class AppendRouter {
                         .formatted(FeatureLevel.RECORDS, tooOld.found()));
     }
 
-    /**
-     * Runs while this node's disk hangs, and answers the appends that have waited too long for it.
-     */
-    public Ticker hangTicker() {
-        return hangTicker;
-    }
-
     private boolean abandonIfDiskHangs() {
         boolean hangs = store.writeFault().equals(Optional.of(WriteFault.DISK_HANGS));
         if (hangs) {
@@ -234,6 +233,7 @@ public final class AppendRouter {
     }
 
     /** Hands over transactions, expires producers, and forgets the queues of deleted topics. */
+    @Override
     public void onChange(ViewChange change) {
         keyless.onChange(change);
         transactions.onChange(change);
@@ -268,8 +268,11 @@ public final class AppendRouter {
     }
 
     /** Retries failed handovers, and forgets the queues of deleted topics once they are unused. */
-    public Ticker ticker() {
-        return ticker;
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.FAST, ticker);
+        tickers.accept(Period.SLOW, hangTicker);
+        tickers.accept(Period.SLOW, transactions.ticker());
     }
 
     private boolean tick() {

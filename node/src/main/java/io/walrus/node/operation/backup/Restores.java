@@ -14,6 +14,7 @@ import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.RestoreCommand;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicKind;
+import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.peer.PeerLinks;
@@ -30,6 +31,7 @@ import io.walrus.node.storage.remote.ObjectKey;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.Failures;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -52,7 +54,7 @@ import java.util.function.Supplier;
  * passes the entries on to them. It keeps no state, so the client can continue on any other node.
  * Any thread may call; nothing blocks.
  */
-public final class Restores {
+public final class Restores implements MaintainedPart {
 
     /** Entries of a segment that has {@code total} offsets, from {@code offset} on. */
     public record Piece(
@@ -94,7 +96,8 @@ public final class Restores {
     }
 
     /** Forgets the unfinished segments once no restore is in progress. */
-    public void onChange() {
+    @Override
+    public void onChange(ViewChange change) {
         if (metadata.view().restore().isEmpty()) {
             segments.forgetUnfinished();
         }

@@ -10,6 +10,7 @@ import io.walrus.node.operation.topic.StateReplicas;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.TopicFailure;
 import java.util.Comparator;
@@ -18,7 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Runs all coordinators of one node. Any thread may call; nothing blocks. */
-public final class CoordinatorRuntime {
+public final class CoordinatorRuntime implements MaintainedPart {
 
     final MetadataService metadata;
     final CoordinatorNode node;
@@ -70,6 +71,7 @@ public final class CoordinatorRuntime {
     }
 
     /** Wakes the terms whose topics have changed. Those whose segment is closed then end. */
+    @Override
     public void onChange(ViewChange change) {
         kinds.forEach(terms -> terms.onChange(change));
         replicas.onChange(change);
@@ -94,6 +96,7 @@ public final class CoordinatorRuntime {
     }
 
     /** Ends the background work of all terms. */
+    @Override
     public void stop() {
         kinds.forEach(Terms::stop);
         replicas.stop();

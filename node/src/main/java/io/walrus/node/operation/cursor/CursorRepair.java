@@ -9,6 +9,7 @@ import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.storage.copy.CursorLogs;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
@@ -26,7 +28,7 @@ import java.util.function.Function;
  * while it holds the lease and the earlier segments are sealed, so that position is not behind any
  * entry that was delivered. Any thread may call; nothing blocks.
  */
-public final class CursorRepair {
+public final class CursorRepair implements MaintainedPart {
 
     private static final System.Logger LOG = System.getLogger(CursorRepair.class.getName());
 
@@ -47,15 +49,18 @@ public final class CursorRepair {
     }
 
     /** Runs while a log is damaged. */
-    public Ticker ticker() {
-        return ticker;
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.SLOW, ticker);
     }
 
-    /** Reads each stored position in the background, one at a time. Call it once, at the start. */
-    public void checkAll() {
+    /** Reads each stored position in the background, one at a time. */
+    @Override
+    public void onStart() {
         logs.stored().thenAccept(topics -> forEach(topics, 1, logs::position));
     }
 
+    @Override
     public void stop() {
         isStopped = true;
     }

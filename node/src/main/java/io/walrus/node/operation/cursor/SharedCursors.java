@@ -14,6 +14,7 @@ import io.walrus.node.segment.replica.Replication;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.write.WriteGate;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Ticker;
 import java.util.Map;
@@ -22,13 +23,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The shared cursors of all topics on this node. A topic that is deleted and created again has a
  * new one.
  */
-public final class SharedCursors implements Rollover.Cursors {
+public final class SharedCursors implements Rollover.Cursors, MaintainedPart {
 
     /** The cursor of the latest topic that had a name. */
     private record Held(StoredTopic topic, SharedCursor cursor) {}
@@ -64,8 +66,9 @@ public final class SharedCursors implements Rollover.Cursors {
     }
 
     /** Runs while a cursor is frozen, or ahead of its stored position. */
-    public Ticker ticker() {
-        return ticker;
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.FAST, ticker);
     }
 
     public SharedCursor of(StoredTopic topic) {
@@ -160,7 +163,8 @@ public final class SharedCursors implements Rollover.Cursors {
     }
 
     /** Removes the cursors of deleted topics and answers their readers. */
-    public void forgetDeleted(ViewChange change) {
+    @Override
+    public void onChange(ViewChange change) {
         for (String name : change.topics().orElseGet(cursors::keySet)) {
             Held held = cursors.get(name);
             if (held != null) {

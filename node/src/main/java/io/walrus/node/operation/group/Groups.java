@@ -25,6 +25,7 @@ import io.walrus.node.segment.read.ReadErrors;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
@@ -52,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  * The groups whose coordinator this node is: those whose own topic has its open segment here. Any
  * thread may call; nothing blocks.
  */
-public final class Groups {
+public final class Groups implements MaintainedPart {
 
     /** What groups use of their node. */
     public interface Node extends CoordinatorNode {
@@ -156,6 +157,7 @@ public final class Groups {
     }
 
     /** Wakes the groups whose topics have changed, and notes them for the monitor. */
+    @Override
     public void onChange(ViewChange change) {
         ClusterMetadata before = previous;
         previous = change.view();
@@ -189,6 +191,7 @@ public final class Groups {
      * Checks the groups that have changed since the last call. It loads those that no request has
      * loaded yet, and removes the groups of deleted topics.
      */
+    @Override
     public void monitor() {
         wakeIfClockHasStepped();
         var unloaded = new ArrayList<TopicMetadata>();

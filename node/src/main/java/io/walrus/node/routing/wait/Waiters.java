@@ -1,6 +1,7 @@
 package io.walrus.node.routing.wait;
 
 import io.walrus.metadata.ViewChange;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Ticker;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * signal and under no lock of this class, and must not block. A signal without waiters costs one
  * lookup.
  */
-public final class Waiters {
+public final class Waiters implements MaintainedPart {
 
     /** What a partition can be awaited for. */
     public enum Event {
@@ -125,6 +127,7 @@ public final class Waiters {
     }
 
     /** Wakes all waiters for the partitions that may have changed. */
+    @Override
     public void onChange(ViewChange change) {
         for (Event event : Event.values()) {
             change.topics()
@@ -138,7 +141,12 @@ public final class Waiters {
         return byPartition(event).containsKey(partition);
     }
 
+    /** A sweep wakes nobody, because nothing has changed. */
+    @Override
+    public void onSweep(ViewChange topics) {}
+
     /** Wakes the long polls, so that they do not delay a shutdown. */
+    @Override
     public void stop() {
         isStopping = true;
         signalAll(Event.ENTRIES);
@@ -150,8 +158,9 @@ public final class Waiters {
     }
 
     /** Runs while any waiter has asked for a {@linkplain Waiter#retrySoon retry}. */
-    public Ticker retryTicker() {
-        return retryTicker;
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.FAST, retryTicker);
     }
 
     private Map<String, NavigableMap<Long, Runnable>> byPartition(Event event) {

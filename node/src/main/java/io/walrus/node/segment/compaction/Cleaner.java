@@ -17,6 +17,7 @@ import io.walrus.node.segment.retention.RetentionPlan;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Pauses;
 import io.walrus.node.task.SerialTask;
@@ -36,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A partition is checked when its metadata changes or its deadline passes, and costs nothing in
  * between. Any thread may call; nothing blocks.
  */
-public final class Cleaner {
+public final class Cleaner implements MaintainedPart {
 
     private static final long RETRY_MILLIS_MIN = 500;
     private static final long RETRY_MILLIS_MAX = 30_000;
@@ -110,6 +112,7 @@ public final class Cleaner {
     }
 
     /** Has the next tick check the changed partitions that may need a pass. */
+    @Override
     public void onChange(ViewChange change) {
         ClusterMetadata view = node.metadata().view();
         for (String name : change.topics().orElseGet(() -> view.topics().keySet())) {
@@ -144,6 +147,7 @@ public final class Cleaner {
     }
 
     /** Call it periodically, because nodes go down and return without a change of the metadata. */
+    @Override
     public void monitor() {
         paused.values().removeIf(all -> all.remainingMillis(clock.monotonicMillis()) == 0);
         futureDates.keepOnly(node.metadata().view());
@@ -163,6 +167,11 @@ public final class Cleaner {
     /** Runs when a partition is due. */
     public Ticker ticker() {
         return ticker;
+    }
+
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.SLOW, ticker);
     }
 
     /** Begins no pass of a partition for this long. It replaces the owner's earlier pause. */
@@ -204,6 +213,7 @@ public final class Cleaner {
     }
 
     /** Ends the current pass, and begins no further one. */
+    @Override
     public void stop() {
         CompactionPass pass;
         synchronized (this) {

@@ -11,6 +11,7 @@ import io.walrus.node.segment.replica.LeaderBalance.Handover;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stages;
@@ -43,7 +44,7 @@ import java.util.stream.Stream;
  * <p>Thread-safe; nothing blocks. Segments and leadership each have one round at a time, so that a
  * long copy does not delay the leadership.
  */
-public final class Rebalancer {
+public final class Rebalancer implements MaintainedPart {
     private static final System.Logger LOG = System.getLogger(Rebalancer.class.getName());
 
     /** The most partitions that a node hands over in one monitor interval. */
@@ -144,6 +145,7 @@ public final class Rebalancer {
     }
 
     /** Notes what has changed. Calls must not overlap, and the first one publishes the zone. */
+    @Override
     public void onChange(ViewChange change) {
         load.onChange(change);
         initial.observe(change.view(), liveNodes.get(), scheduler.nanoTime());
@@ -154,6 +156,7 @@ public final class Rebalancer {
     }
 
     /** Checks the balance, and starts the work that is due. Call it once per monitor interval. */
+    @Override
     public void monitor() {
         traits.update();
         initial.observe(metadata.view(), liveNodes.get(), scheduler.nanoTime());
@@ -161,6 +164,7 @@ public final class Rebalancer {
     }
 
     /** Starts no further work, and abandons the running copies. */
+    @Override
     public void stop() {
         isStopped = true;
         moves.stop();

@@ -10,6 +10,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Ticker;
 import java.util.Collection;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -31,7 +33,7 @@ import java.util.function.Supplier;
  * are examined when a node comes or goes. {@link #tick} and {@link #monitor} are called by one
  * thread at a time, and the other methods by any thread.
  */
-public final class ReplicaMonitor {
+public final class ReplicaMonitor implements MaintainedPart {
 
     private static final System.Logger LOG = System.getLogger(ReplicaMonitor.class.getName());
 
@@ -92,11 +94,13 @@ public final class ReplicaMonitor {
     }
 
     /** Calls {@link #tick} each lease period while there is something to watch. */
-    public Ticker ticker() {
-        return ticker;
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.FAST, ticker);
     }
 
     /** Notes the topics that the next tick has to examine. */
+    @Override
     public void onChange(ViewChange change) {
         change.topics().ifPresentOrElse(changed::addAll, () -> haveAllChanged.set(true));
         ticker.request();
@@ -286,9 +290,8 @@ public final class ReplicaMonitor {
         }
     }
 
-    /**
-     * Rarely: notices a node that failed without any effect on the metadata, and retries repairs.
-     */
+    /** Rarely: notices a node that failed without any effect on the metadata. */
+    @Override
     public void monitor() {
         if (!liveNodes.get().equals(lastLive)) {
             ticker.tick();
@@ -298,6 +301,5 @@ public final class ReplicaMonitor {
                     .filter(known -> known.leaderNode() != self.nodeId())
                     .ifPresent(known -> replication.askToRoll(segment, known.leaderNode()));
         }
-        replication.monitor();
     }
 }

@@ -19,6 +19,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.write.DurableQuorum;
 import io.walrus.node.storage.write.ReplicaFeed;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
@@ -36,7 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /** The replicas of this node and of the segments that it leads. Any thread; nothing blocks. */
-public final class Replication implements Replicas {
+public final class Replication implements Replicas, MaintainedPart {
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -112,7 +113,8 @@ public final class Replication implements Replicas {
     }
 
     /** Periodically: retries the replacement of damaged copies, and deletes surplus ones. */
-    void monitor() {
+    @Override
+    public void monitor() {
         damaged.monitor();
         repair.monitor();
     }
@@ -252,6 +254,7 @@ public final class Replication implements Replicas {
     }
 
     /** Sends nothing more to anybody; what waits for a replica fails. */
+    @Override
     public void stop() {
         recoveries.stop();
         repair.stop();

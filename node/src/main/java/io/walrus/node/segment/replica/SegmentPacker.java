@@ -18,6 +18,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.packed.PackReport;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
@@ -32,6 +33,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Any thread may call; nothing blocks. The lock guards the queue and the counters.
  */
-public final class SegmentPacker {
+public final class SegmentPacker implements MaintainedPart {
 
     private static final System.Logger LOG = System.getLogger(SegmentPacker.class.getName());
 
@@ -112,11 +114,13 @@ public final class SegmentPacker {
     }
 
     /** Starts on the segments that have become due. */
-    public Ticker ticker() {
-        return ticker;
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.SLOW, ticker);
     }
 
     /** Queues the segments of the topics that have changed. */
+    @Override
     public void onChange(ViewChange change) {
         ClusterMetadata view = change.view();
         Map<String, TopicMetadata> all = view.topics();
@@ -128,6 +132,7 @@ public final class SegmentPacker {
     }
 
     /** Abandons the current segment after its next step. */
+    @Override
     public void stop() {
         isStopped = true;
     }

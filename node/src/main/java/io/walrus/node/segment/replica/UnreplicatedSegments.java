@@ -7,18 +7,20 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Ticker;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 
 /**
  * Rolls over open segments with one replica as soon as their topic wants more, because each ack in
  * them comes from one disk. The metadata refuses a next segment with one replica, so this happens
  * once for each topic. Any thread; nothing blocks.
  */
-public final class UnreplicatedSegments {
+public final class UnreplicatedSegments implements MaintainedPart {
     private static final int ROLLOVERS_MAX = 256;
 
     private final LeaseHolder self;
@@ -40,6 +42,7 @@ public final class UnreplicatedSegments {
     }
 
     /** Finds such segments among the changed topics. */
+    @Override
     public void onChange(ViewChange change) {
         for (String topic : change.topics().orElseGet(change.view().topics()::keySet)) {
             ledHere(change.view(), topic).ifPresent(segment -> due.add(topic));
@@ -48,8 +51,9 @@ public final class UnreplicatedSegments {
     }
 
     /** Continues while segments wait for their rollover. */
-    public Ticker ticker() {
-        return ticker;
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.FAST, ticker);
     }
 
     /** Starts the next few rollovers. */

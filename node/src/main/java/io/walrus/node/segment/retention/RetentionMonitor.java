@@ -16,6 +16,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Ticker;
@@ -27,12 +28,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 
 /**
  * Applies the rules of the topics that this node leads, and seals their open segments by age, one
  * topic after the other. Any thread; nothing blocks.
  */
-public final class RetentionMonitor {
+public final class RetentionMonitor implements MaintainedPart {
 
     private static final System.Logger LOG = System.getLogger(RetentionMonitor.class.getName());
 
@@ -131,6 +133,7 @@ public final class RetentionMonitor {
     }
 
     /** Periodically; joins a pass over the topics that is in progress. */
+    @Override
     public void monitor() {
         futureDates.keepOnly(metadata.view());
         rescues.keySet()
@@ -142,6 +145,7 @@ public final class RetentionMonitor {
     }
 
     /** Has the next pass check the changed topics, if this node applies a rule to them. */
+    @Override
     public void onChange(ViewChange change) {
         ClusterMetadata view = change.view();
         boolean hasNewRule = !clusterRule.equals(view.retention());
@@ -165,8 +169,14 @@ public final class RetentionMonitor {
     }
 
     /** Asks other nodes while something about them is unknown or urgent. */
-    public Ticker surveyTicker() {
-        return survey.ticker();
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.SLOW, survey.ticker());
+    }
+
+    @Override
+    public void onStart() {
+        survey.ticker().tick();
     }
 
     /** Starts to remove the segments that a trim has emptied. */

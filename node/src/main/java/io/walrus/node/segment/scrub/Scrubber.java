@@ -11,6 +11,7 @@ import io.walrus.node.storage.ScrubStore.Piece;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Throttle;
@@ -34,7 +35,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Any thread may call; nothing blocks. The steps run on one storage worker at a time, and own
  * the fields that are not thread-safe.
  */
-public final class Scrubber {
+public final class Scrubber implements MaintainedPart {
 
     /** The values of the metrics. The counts begin when the node starts. */
     public record Totals(
@@ -113,6 +114,7 @@ public final class Scrubber {
     }
 
     /** Periodically: starts a pass that is due, or resumes the one that a restart interrupted. */
+    @Override
     public void monitor() {
         objects.resume();
         if (hasPass() || hasUnsavedObjects()) {
@@ -128,6 +130,7 @@ public final class Scrubber {
         steps.request();
     }
 
+    @Override
     public void stop() {
         isStopped = true;
         objects.stop();

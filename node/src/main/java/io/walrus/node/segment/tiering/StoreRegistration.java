@@ -6,12 +6,14 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Failures;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
@@ -24,6 +26,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 
 /**
  * Records a node's object store in the metadata, has its marker created, and probes it from then
@@ -35,7 +38,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *
  * <p>One check runs at a time. The lock guards the schedule.
  */
-public final class StoreRegistration {
+public final class StoreRegistration implements MaintainedPart {
     private static final System.Logger LOG =
             EscapingLogger.named(StoreRegistration.class.getName());
     private static final long PROBE_MILLIS = 30_000;
@@ -66,8 +69,9 @@ public final class StoreRegistration {
         remote.watch(scheduler::nanoTime, this::retry);
     }
 
-    public Ticker ticker() {
-        return ticker;
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers.accept(Period.FAST, ticker);
     }
 
     /** Gives the cluster a new owner's name for an operator. This node then creates its marker. */
@@ -105,7 +109,12 @@ public final class StoreRegistration {
                         + RemoteStore.describe(Failures.causeOf(failure)));
     }
 
-    public void onChange() {
+    @Override
+    public void onChange(ViewChange change) {
+        checkAgain();
+    }
+
+    private void checkAgain() {
         claims.onChange();
         if (!stateOf(metadata.view()).equals(checked)) {
             ticker.request();
@@ -224,7 +233,7 @@ public final class StoreRegistration {
             retryMillis = Math.min(RETRY_MILLIS_MAX, 2 * retryMillis);
             retry();
         }
-        onChange();
+        checkAgain();
     }
 
     private synchronized void retry() {

@@ -5,12 +5,14 @@ import io.walrus.metadata.Tiering;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Ticker;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.ToLongFunction;
 
 /** A node's background work for the object store. Any thread may call; nothing blocks. */
-public final class TieringWork {
+public final class TieringWork implements MaintainedPart {
 
     private final Transfers transfers;
     private final Uploads uploads;
@@ -60,7 +62,13 @@ public final class TieringWork {
                 folder.ticker());
     }
 
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        tickers().forEach(ticker -> tickers.accept(Period.SLOW, ticker));
+    }
+
     /** Takes one change at a time. */
+    @Override
     public void onChange(ViewChange change) {
         ClusterMetadata view = change.view();
         Tiering tiering = view.tiering().orElse(null);
@@ -90,6 +98,7 @@ public final class TieringWork {
     }
 
     /** Ends the running work after its next step. */
+    @Override
     public void stop() {
         transfers.stop();
         garbage.stop();

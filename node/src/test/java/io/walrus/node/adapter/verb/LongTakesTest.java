@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.verb;
 
+import static io.walrus.node.task.PartTickers.tickerOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
@@ -45,7 +46,7 @@ class LongTakesTest {
                     scheduler::nanoTime);
 
     LongTakesTest() {
-        waiters.retryTicker().start(scheduler, 100);
+        tickerOf(waiters).start(scheduler, 100);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.walrus.node.operation.append;
 
+import static io.walrus.node.task.PartTickers.tickerOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -44,11 +45,11 @@ class AppendQueueTest {
         routing.route = new Route.Opening(FIRST);
         submitForwarded("b", 1);
         waiters.signal(Waiters.Event.LEADER, "events");
-        waiters.retryTicker().tick();
+        tickerOf(waiters).tick();
         assertThat(waiters.isAwaited(Waiters.Event.LEADER, "events")).isTrue();
 
         routing.route = new Route.Local(FIRST, 1);
-        waiters.retryTicker().tick();
+        tickerOf(waiters).tick();
 
         assertThat(routing.written).containsExactly("a", "b");
         assertThat(waiters.isAwaited(Waiters.Event.LEADER, "events")).isFalse();

@@ -1,5 +1,7 @@
 package io.walrus.node.routing.wait;
 
+import static io.walrus.node.task.PartTickers.tickerOf;
+
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.Race;
 import java.util.ArrayList;
@@ -69,7 +71,7 @@ public final class WaitersRaces {
         @Override
         protected void first() {
             waiters.retry(TOPIC, attempts::incrementAndGet);
-            waiters.retryTicker().tick();
+            tickerOf(waiters).tick();
         }
 
         @Override

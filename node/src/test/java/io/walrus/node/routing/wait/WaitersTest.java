@@ -1,5 +1,6 @@
 package io.walrus.node.routing.wait;
 
+import static io.walrus.node.task.PartTickers.tickerOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.ClusterMetadata;
@@ -83,7 +84,7 @@ class WaitersTest {
 
     @Test
     void cancelledWaiterLeavesNothingBehind() {
-        waiters.retryTicker().start(scheduler, 100);
+        tickerOf(waiters).start(scheduler, 100);
         Waiter waiter = add("gone").on(Event.ENTRIES, "a").at(1).whenAbandoned(() -> true);
         waiter.retrySoon();
 
@@ -103,7 +104,7 @@ class WaitersTest {
 
         waiters.signal(Event.LEADER, "a");
         assertThat(woken).hasSize(1);
-        waiters.retryTicker().tick();
+        tickerOf(waiters).tick();
         assertThat(woken).hasSize(2);
     }
 
@@ -114,7 +115,7 @@ class WaitersTest {
 
     @Test
     void tickRetriesALimitedNumberOfWaitersInTurn() {
-        waiters.retryTicker().start(scheduler, 100);
+        tickerOf(waiters).start(scheduler, 100);
         for (int i = 0; i < Waiters.RETRIES_PER_TICK_MAX; i++) {
             waiters.retry("a", this::failAgain);
         }

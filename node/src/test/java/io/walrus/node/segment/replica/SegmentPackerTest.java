@@ -1,5 +1,6 @@
 package io.walrus.node.segment.replica;
 
+import static io.walrus.node.task.PartTickers.tickerOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.CursorPosition;
@@ -64,7 +65,7 @@ final class SegmentPackerTest {
             open.store().disk().check().toCompletableFuture().join();
             SegmentPacker packer = packer(open);
 
-            packer.ticker().tick();
+            tickerOf(packer).tick();
             advance(50);
             assertThat(packer.report().segments()).isBetween(1L, 4L);
 
@@ -82,7 +83,7 @@ final class SegmentPackerTest {
             StoredSegment segment = open.store().segments().iterator().next();
             open.store().disk().check().toCompletableFuture().join();
 
-            packer(open).ticker().tick();
+            tickerOf(packer(open)).tick();
             advance(100);
 
             assertThat(open.store().packed().descriptions().summary(segment, 1)).isPresent();

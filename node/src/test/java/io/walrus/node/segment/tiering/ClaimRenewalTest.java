@@ -1,5 +1,6 @@
 package io.walrus.node.segment.tiering;
 
+import static io.walrus.node.task.PartTickers.tickerOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.internal.store.DirectoryStore;
@@ -10,6 +11,7 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.ViewChange;
 import io.walrus.node.observe.health.LocalFaults;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.remote.ObjectKey;
@@ -172,7 +174,7 @@ final class ClaimRenewalTest {
     private static void run(int seconds, Cluster... clusters) {
         for (int i = 0; i < seconds; i++) {
             for (Cluster cluster : clusters) {
-                cluster.registration.onChange();
+                cluster.registration.onChange(ViewChange.whole(cluster.metadata.view()));
                 cluster.time.advance(1_000);
             }
         }
@@ -193,7 +195,7 @@ final class ClaimRenewalTest {
                     new RemoteStore.Setup(
                             "", location -> store, lane -> Runnable::run, metadata::view, random));
             registration = new StoreRegistration(1, metadata, remote, time);
-            registration.ticker().start(time, 100);
+            tickerOf(registration).start(time, 100);
         }
 
         Cluster copyAt(String address) {

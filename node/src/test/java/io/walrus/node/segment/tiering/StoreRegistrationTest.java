@@ -1,5 +1,6 @@
 package io.walrus.node.segment.tiering;
 
+import static io.walrus.node.task.PartTickers.tickerOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.internal.store.DirectoryStore;
@@ -232,7 +233,7 @@ final class StoreRegistrationTest {
                         metadata::view,
                         new Random(node)));
         remote.wrap(this::faulty);
-        new StoreRegistration(node, metadata, remote, time).ticker().start(time, 100);
+        tickerOf(new StoreRegistration(node, metadata, remote, time)).start(time, 100);
         time.advance(60_000);
         return remote;
     }

@@ -1,5 +1,6 @@
 package io.walrus.node.segment.tiering;
 
+import static io.walrus.node.task.PartTickers.tickerOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -190,7 +191,7 @@ final class TieringReportsTest {
         remote.connect(
                 new RemoteStore.Setup(
                         "", name -> store, lane -> Runnable::run, metadata::view, new Random(1)));
-        new StoreRegistration(1, metadata, remote, time).ticker().start(time, 100);
+        tickerOf(new StoreRegistration(1, metadata, remote, time)).start(time, 100);
         time.advance(5_000);
         assertThat(mount).isEmptyDirectory();
 

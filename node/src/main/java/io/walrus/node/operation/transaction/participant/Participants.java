@@ -6,6 +6,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.InTransaction.Marker;
+import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
@@ -31,7 +32,7 @@ import java.util.stream.Stream;
  *
  * <p>Any thread may call; nothing blocks.
  */
-public final class Participants {
+public final class Participants implements MaintainedPart {
 
     private static final System.Logger LOG = System.getLogger(Participants.class.getName());
     private static final long CHECK_MILLIS = 5_000;
@@ -122,6 +123,7 @@ public final class Participants {
                 : kind.end(topic, marker);
     }
 
+    @Override
     public void stop() {
         checks.stop();
     }
