@@ -16,6 +16,7 @@ import io.walrus.node.storage.write.LeasedWrites;
 import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.Maintenance;
+import io.walrus.node.task.MemoryPlan;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
@@ -56,7 +57,8 @@ final class Node {
     private static final long SYNC_NANOS = 200_000;
     private static final Set<Verb> POLICY_VERBS = Set.of(Verb.POLICY, Verb.POLSET, Verb.POLCHECK);
 
-    final NodeMemory memory = new NodeMemory(256 << 20, 1 << 20, System::nanoTime);
+    final NodeMemory memory =
+            new NodeMemory(new MemoryPlan(1 << 30, 256 << 20), 1 << 20, System::nanoTime);
     final Quotas quotas;
 
     private final Cluster cluster;

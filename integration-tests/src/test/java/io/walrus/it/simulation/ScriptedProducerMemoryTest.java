@@ -6,6 +6,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.task.Limit;
+import io.walrus.node.task.StateMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
@@ -67,7 +68,11 @@ final class ScriptedProducerMemoryTest {
                 3,
                 script -> {
                     Machine leader = script.replicas().get(0);
-                    leader.listening().orElseThrow().store().producerMemory().limitTo(1 << 20);
+                    leader.listening()
+                            .orElseThrow()
+                            .store()
+                            .producerMemory()
+                            .chargeTo(new StateMemory(1 << 20));
                     List<Reply> places = takeTurns(script, 300);
                     assertThat(usedBytes(script)).filteredOn(bytes -> bytes == 0).hasSize(2);
 
@@ -250,7 +255,9 @@ final class ScriptedProducerMemoryTest {
     }
 
     private static void limitAll(Script script, long bytes) {
-        script.cluster.serving().forEach(node -> node.store().producerMemory().limitTo(bytes));
+        script.cluster
+                .serving()
+                .forEach(node -> node.store().producerMemory().chargeTo(new StateMemory(bytes)));
     }
 
     private void trace(String line) {

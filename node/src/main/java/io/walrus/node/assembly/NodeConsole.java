@@ -147,7 +147,7 @@ public final class NodeConsole {
                         new RequestLogins(
                                 wiring.access(), ConfiguredListeners.of(options).get(0).logins()),
                         status.httpConnections(),
-                        new MemoryBudget(PartOptions.memoryBytes(options) / 16));
+                        new MemoryBudget(wiring.memory().plan().httpBytes()));
         return deployer.deploy(verticle, ThreadingModel.EVENT_LOOP)
                 .onSuccess(deployed -> opened(verticle))
                 .<Void>mapEmpty()

@@ -143,8 +143,7 @@ public final class NodeWiring {
                         () -> metadata.leaseDeadlineNanos(),
                         scheduler);
         this.memory =
-                new NodeMemory(
-                        PartOptions.memoryBytes(options), options.frameBytesMax(), clockNanos);
+                new NodeMemory(PartOptions.memory(options), options.frameBytesMax(), clockNanos);
         MemoryAudit.register(options.nodeId(), memory);
         this.outOfMemory = new OutOfMemoryWatch(vertx);
         // From the timer thread, because the context of a part ends while the node stops.

@@ -4,7 +4,7 @@ import io.netty.util.internal.PlatformDependent;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.adapter.console.ConsoleOptions;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
-import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.MemoryPlan;
 
 /** Derives the options of a node's parts from those of the node. */
 final class PartOptions {
@@ -30,10 +30,10 @@ final class PartOptions {
                 options.httpRequestMillis());
     }
 
-    static long memoryBytes(NodeOptions options) {
-        return options.memoryBytesMax() > 0
-                ? options.memoryBytesMax()
-                : NodeMemory.limitFor(
-                        Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory());
+    static MemoryPlan memory(NodeOptions options) {
+        return MemoryPlan.of(
+                Runtime.getRuntime().maxMemory(),
+                PlatformDependent.maxDirectMemory(),
+                options.memoryBytesMax());
     }
 }

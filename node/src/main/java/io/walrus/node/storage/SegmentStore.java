@@ -40,6 +40,7 @@ import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
 import io.walrus.wal.FsyncPolicy;
@@ -285,6 +286,12 @@ public final class SegmentStore {
 
     public SegmentReads reads() {
         return reads;
+    }
+
+    /** Makes the caches, buffers and producers follow the node's memory plan. */
+    public void chargeTo(NodeMemory memory) {
+        producerMemory.chargeTo(memory.producers());
+        packed.chargeTo(memory);
     }
 
     /** Enables {@link #remoteReads}, whose downloads are charged to the budget. */

@@ -2,16 +2,19 @@ package io.walrus.node.task;
 
 import io.walrus.protocol.FrameParser;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory that a node spends on requests, replies and read-ahead, across all its connections.
+ * Counts what a node uses of its {@link MemoryPlan}, across all its connections.
  *
  * <p>Each {@link Use} has a fixed share. Work that holds memory of one use only ever waits for
  * memory of a later use, so there is no deadlock, and readers that stall cannot take the memory
@@ -34,37 +37,37 @@ public final class NodeMemory {
     /** For this long after it has read an unusually large entry, the node expects another. */
     static final long LARGE_ENTRY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** What memory is spent on, with its share in sixteenths. */
+    /** What memory is spent on. */
     public enum Use {
         /** Bytes that were read from a socket and wait for memory to be parsed in. */
-        UNPARSED(2),
+        UNPARSED,
         /** Requests of connections that have little in flight; large ones cannot block these. */
-        SMALL_REQUESTS(1),
+        SMALL_REQUESTS,
         /** All other requests of clients, from their first bytes until they are answered. */
-        REQUESTS(4),
+        REQUESTS,
         /** Kafka batches in their decompressed form, if the shares for requests have no room. */
-        BATCHES(1),
+        BATCHES,
         /**
          * Replies to clients, from before their entries are read until they are sent. Also the
          * fields of a Kafka Produce, if the shares for requests have no room for them.
          */
-        REPLIES(4),
+        REPLIES,
         /** Entries that were read before anybody asked for them, and uncompressed blocks. */
-        READ_AHEAD(2),
+        READ_AHEAD,
         /** Requests of other nodes, and the replies to them. */
-        PEERS(1),
+        PEERS,
         /** Entries that were sent to other replicas and are not confirmed yet. */
-        REPLICATION(1);
-
-        private final int sixteenths;
-
-        Use(int sixteenths) {
-            this.sixteenths = sixteenths;
-        }
+        REPLICATION,
+        /** The buffers of compaction, compression and uploads, which cannot be dropped. */
+        BACKGROUND
     }
 
     private final Map<Use, MemoryBudget> budgets = new EnumMap<>(Use.class);
     private final RootOwner owner = new RootOwner();
+    private final MemoryPlan plan;
+    private final StateMemory producers;
+    private final StateMemory groups;
+    private final List<StateMemory> kafkaCoordinators;
     private final LongSupplier clockNanos;
     private final long usualEntryBytes;
 
@@ -74,24 +77,39 @@ public final class NodeMemory {
     private record LargeEntry(long bytes, long readNanos) {}
 
     /**
-     * @param limitBytes the sum of all shares
      * @param frameBytesMax the longest request, which limits the size of an entry
      */
-    public NodeMemory(long limitBytes, int frameBytesMax, LongSupplier clockNanos) {
+    public NodeMemory(MemoryPlan plan, int frameBytesMax, LongSupplier clockNanos) {
+        this.plan = plan;
         this.clockNanos = clockNanos;
+        var shared = new AtomicLong(plan.stateBytes());
+        producers = new StateMemory(plan.producerBytes(), shared);
+        groups = new StateMemory(plan.groupBytes(), shared);
+        kafkaCoordinators =
+                Stream.generate(() -> new StateMemory(plan.kafkaCoordinatorBytes(), shared))
+                        .limit(MemoryPlan.KAFKA_COORDINATORS)
+                        .toList();
         for (Use use : Use.values()) {
-            budgets.put(use, new MemoryBudget(limitBytes / 16 * use.sixteenths, owner));
+            budgets.put(use, new MemoryBudget(plan.shareBytes(use), owner));
         }
         // A high frame limit alone must not make the node serve one read at a time.
         usualEntryBytes = Math.min(frameBytesMax, budget(Use.REPLIES).limitBytes() / 16);
     }
 
-    /**
-     * The limit for a JVM: a third of its heap, but no more than half of its direct memory, through
-     * which everything is sent.
-     */
-    public static long limitFor(long heapBytesMax, long directBytesMax) {
-        return Math.min(heapBytesMax / 3, directBytesMax / 2);
+    public MemoryPlan plan() {
+        return plan;
+    }
+
+    public StateMemory producers() {
+        return producers;
+    }
+
+    public StateMemory groups() {
+        return groups;
+    }
+
+    public StateMemory kafkaCoordinator(int index) {
+        return kafkaCoordinators.get(index);
     }
 
     public MemoryBudget budget(Use use) {

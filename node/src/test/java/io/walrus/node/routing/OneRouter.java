@@ -19,6 +19,7 @@ import io.walrus.node.segment.scrub.ScrubOptions;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Maintenance;
+import io.walrus.node.task.MemoryPlan;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SystemScheduler;
@@ -63,7 +64,8 @@ public final class OneRouter implements AutoCloseable {
                         new RoutingOptions(rpcMillis, 100, 10_000, 1_000, ReadRule.AT_MOST_ONCE),
                         () -> metadata.view().nodes().keySet(),
                         withClock(clockNanos),
-                        new NodeMemory(256 << 20, 1 << 20, System::nanoTime),
+                        new NodeMemory(
+                                new MemoryPlan(1 << 30, 256 << 20), 1 << 20, System::nanoTime),
                         BalanceOptions.OFF,
                         () -> new DiskUsage(0, 0, 0),
                         CleanerOptions.DEFAULTS,

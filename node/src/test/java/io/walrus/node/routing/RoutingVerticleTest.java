@@ -26,6 +26,7 @@ import io.walrus.node.segment.replica.BalanceOptions;
 import io.walrus.node.segment.scrub.ScrubOptions;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.MemoryPlan;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.Command;
@@ -179,7 +180,7 @@ class RoutingVerticleTest {
                 OPTIONS,
                 () -> Set.of(1),
                 scheduler,
-                new NodeMemory(256 << 20, 1 << 20, System::nanoTime),
+                new NodeMemory(new MemoryPlan(1 << 30, 256 << 20), 1 << 20, System::nanoTime),
                 BalanceOptions.OFF,
                 () -> new DiskUsage(0, 0, 0),
                 CleanerOptions.DEFAULTS,

@@ -33,6 +33,8 @@ import io.walrus.node.storage.write.ReplicaFeed;
 import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryPlan;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.wal.Backend;
 import io.walrus.wal.Entry;
 import io.walrus.wal.FsyncPolicy;
@@ -254,8 +256,11 @@ final class StoredBatchesTest {
     @ParameterizedTest
     @CsvSource({"16000000, 2", "320000, 6"})
     void smallReadsShareAnExpansion(int budgetBytes, int expansions) {
-        var budget = new MemoryBudget(budgetBytes);
-        store.packed().chargeTo(budget);
+        var memory =
+                new NodeMemory(
+                        new MemoryPlan(1 << 30, 8L * budgetBytes), 1 << 20, System::nanoTime);
+        store.chargeTo(memory);
+        MemoryBudget budget = memory.budget(NodeMemory.Use.READ_AHEAD);
         append(batch(0, 500));
         append(batch(500, 1_000));
         var log = new StoredLog(wal, store.packed());

@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 /** These tests leak on purpose, so {@link MemoryIsReturned} must not know their node. */
 final class MemoryAuditTest {
 
-    private final NodeMemory memory = new NodeMemory(16 << 20, 1 << 20, System::nanoTime);
+    private final NodeMemory memory =
+            new NodeMemory(new MemoryPlan(1 << 30, 16 << 20), 1 << 20, System::nanoTime);
     private final MemoryBudget replies = memory.budget(Use.REPLIES);
     private final MemoryAudit audit = MemoryAudit.open();
 

@@ -101,11 +101,12 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void sharesOfANodeAddUpToItsLimit() {
-        var memory = new NodeMemory(16 << 20, 1 << 20, System::nanoTime);
+    void sharesOfConnectionsAddUpToTheBudget() {
+        var memory = new NodeMemory(new MemoryPlan(1 << 30, 16 << 20), 1 << 20, System::nanoTime);
 
         assertThat(
                         Arrays.stream(NodeMemory.Use.values())
+                                .filter(use -> use != NodeMemory.Use.BACKGROUND)
                                 .mapToLong(use -> memory.budget(use).limitBytes())
                                 .sum())
                 .isEqualTo(16 << 20);
@@ -114,7 +115,7 @@ class MemoryBudgetTest {
     @Test
     void expectedEntrySizeFallsAgainAfterALargeRead() {
         var nanos = new AtomicLong();
-        var memory = new NodeMemory(256 << 20, 1 << 20, nanos::get);
+        var memory = new NodeMemory(new MemoryPlan(1 << 30, 256 << 20), 1 << 20, nanos::get);
 
         memory.noteEntry(16 << 20);
         nanos.addAndGet(NodeMemory.LARGE_ENTRY_NANOS - 1);
@@ -131,8 +132,8 @@ class MemoryBudgetTest {
 
     @Test
     void limitOfANodeFollowsTheHeapAndTheDirectMemory() {
-        assertThat(NodeMemory.limitFor(300, 300)).isEqualTo(100);
-        assertThat(NodeMemory.limitFor(300, 60)).isEqualTo(30);
+        assertThat(MemoryPlan.of(300, 300, 0).budgetBytes()).isEqualTo(100);
+        assertThat(MemoryPlan.of(300, 60, 0).budgetBytes()).isEqualTo(30);
     }
 
     private void waitFor(long bytes, boolean mayOvertake, String name) {

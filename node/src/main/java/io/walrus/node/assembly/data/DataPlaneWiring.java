@@ -259,7 +259,7 @@ public final class DataPlaneWiring {
                         metadata,
                         groupNode,
                         memory.budget(NodeMemory.Use.READ_AHEAD),
-                        Runtime.getRuntime().maxMemory() / 4,
+                        memory.groups(),
                         scheduler,
                         store.clock()::latestMillis);
 
@@ -288,7 +288,7 @@ public final class DataPlaneWiring {
                         scheduler,
                         balance);
         store.packed().featureLevel(() -> metadata.view().featureLevel());
-        store.packed().chargeTo(memory.budget(NodeMemory.Use.READ_AHEAD));
+        store.chargeTo(memory);
         var load = new AppendLoad(scheduler, store::appendedBytes);
         this.packer =
                 new SegmentPacker(
@@ -296,7 +296,7 @@ public final class DataPlaneWiring {
                         metadata,
                         store,
                         scheduler,
-                        memory.budget(NodeMemory.Use.READ_AHEAD),
+                        memory.budget(NodeMemory.Use.BACKGROUND),
                         load);
         var tieringNode =
                 new TieringNode(
@@ -306,7 +306,7 @@ public final class DataPlaneWiring {
                         liveNodes,
                         appends::checkpointProducers,
                         load,
-                        memory.budget(NodeMemory.Use.READ_AHEAD),
+                        memory.budget(NodeMemory.Use.BACKGROUND),
                         scheduler);
         var objectScrub = new ObjectScrub(tieringNode, scrubbing.bytesPerSecond());
         this.scrubber =
@@ -343,7 +343,7 @@ public final class DataPlaneWiring {
                                 positions::placesInUse,
                                 appends::checkpointProducers,
                                 load,
-                                memory.budget(NodeMemory.Use.READ_AHEAD),
+                                memory.budget(NodeMemory.Use.BACKGROUND),
                                 scheduler),
                         cleaning);
 

@@ -12,6 +12,7 @@ import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.StateMemory;
 import io.walrus.node.task.TopicFailure;
 import java.util.Comparator;
 import java.util.List;

@@ -9,6 +9,7 @@ import io.walrus.node.operation.coordinator.StateMachine.Loaded;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.StateMemory;
 import io.walrus.node.task.Ticker;
 import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.ErrorCode;

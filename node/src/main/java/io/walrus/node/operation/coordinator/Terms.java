@@ -5,6 +5,7 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.node.task.StateMemory;
 import io.walrus.node.task.TopicFailure;
 import java.util.Map;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package io.walrus.node.operation.group;
 
-import io.walrus.node.operation.coordinator.StateMemory;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.StateMemory;
 import io.walrus.node.task.Ticker;
 import java.util.List;
 import java.util.Map;

@@ -15,7 +15,6 @@ import io.walrus.node.operation.coordinator.CoordinatorNode;
 import io.walrus.node.operation.coordinator.CoordinatorRuntime;
 import io.walrus.node.operation.coordinator.StateLog;
 import io.walrus.node.operation.coordinator.StateMachine;
-import io.walrus.node.operation.coordinator.StateMemory;
 import io.walrus.node.operation.coordinator.Terms;
 import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.segment.Reason;
@@ -30,6 +29,7 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
+import io.walrus.node.task.StateMemory;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.report.GroupReport;
@@ -110,7 +110,7 @@ public final class Groups implements MaintainedPart {
 
     /**
      * @param readAhead pays for entries that are read before a worker asks for them
-     * @param stateBytesMax limits the memory that tracks unfinished entries
+     * @param states limits the memory that tracks unfinished entries
      * @param clockMillis a wall clock, which may step in either direction
      */
     public Groups(
@@ -119,11 +119,10 @@ public final class Groups implements MaintainedPart {
             MetadataService metadata,
             Node node,
             MemoryBudget readAhead,
-            long stateBytesMax,
+            StateMemory states,
             Scheduler scheduler,
             LongSupplier clockMillis) {
         this.runtime = runtime;
-        var states = new StateMemory(stateBytesMax);
         this.terms = runtime.newTerms(LIMITS, states);
         states.whenBelowLimit(terms::wakeAll);
         this.metadata = metadata;

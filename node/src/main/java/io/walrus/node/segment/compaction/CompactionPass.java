@@ -25,6 +25,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.packed.PackedWriter;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Throttle;
 import io.walrus.report.Usage;
@@ -82,7 +83,7 @@ final class CompactionPass {
                 new SegmentScanner(topic, node, plan.isMergeOnly(), throttle, this::afterStep);
         this.memory = node.memory().newReservation();
         this.workingBytes =
-                Math.max(WORKING_BYTES_MIN, node.memory().limitBytes() / 4 * 3 - BUFFER_BYTES);
+                Math.max(WORKING_BYTES_MIN, Fraction.COMPACTION.of(node.memory()) - BUFFER_BYTES);
         this.startMillis = nowMillis();
         this.progressMillis = startMillis;
     }

@@ -7,6 +7,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stages;
@@ -211,7 +212,7 @@ final class Uploader {
         Reservation memory = node.memory().newReservation();
         if (running.isEmpty()) {
             memory.add(bytes);
-        } else if (reservedBytes + bytes > node.memory().limitBytes() / 4
+        } else if (reservedBytes + bytes > Fraction.UPLOADS.of(node.memory())
                 || !memory.tryAdd(bytes)) {
             memory.close();
             return false;

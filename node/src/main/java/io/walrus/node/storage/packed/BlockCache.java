@@ -2,6 +2,7 @@ package io.walrus.node.storage.packed;
 
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Ticker;
@@ -74,7 +75,8 @@ final class BlockCache {
 
     /** Whether this many bytes may be read ahead. They must not evict what others will read. */
     synchronized boolean hasRoomFor(long bytes) {
-        return heldBytes() + bytes <= budget.limitBytes() / 4 && bytes <= budget.freeBytes();
+        return heldBytes() + bytes <= Fraction.BLOCK_PREFETCH.of(budget)
+                && bytes <= budget.freeBytes();
     }
 
     /** Never blocks. */
@@ -146,7 +148,7 @@ final class BlockCache {
 
     /** Of a larger batch, only a part is kept. */
     synchronized long entriesBytesMax() {
-        return budget.limitBytes() / 8;
+        return Fraction.CACHED_BATCH.of(budget);
     }
 
     /** Counts memory that is needed briefly, even beyond the budget. The caller closes it. */
@@ -172,7 +174,7 @@ final class BlockCache {
 
     private synchronized Cached keep(Key key, Cached value) {
         long bytes = value.memoryBytes();
-        long limitBytes = budget.limitBytes() / 2;
+        long limitBytes = Fraction.BLOCK_CACHE.of(budget);
         if (bytes > limitBytes || slots.containsKey(key)) {
             return value;
         }

@@ -15,6 +15,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.TimeSlice;
 import io.walrus.wal.Wal;
@@ -58,6 +59,7 @@ public final class PackedSegments {
     private final Scheduler scheduler;
     private final Map<StoredSegment, PackedSegment> sealed = new ConcurrentHashMap<>();
     private final Map<StoredSegment, PackedWriter> writers = new ConcurrentHashMap<>();
+    private volatile MemoryBudget writing = new MemoryBudget(0);
 
     /** The segments with an entry that a {@code PackJob} has no memory for. */
     private final Set<StoredSegment> leftAlone = ConcurrentHashMap.newKeySet();
@@ -198,13 +200,11 @@ public final class PackedSegments {
         whenDamaged.accept(segment);
     }
 
-    /**
-     * Sets the budget of the blocks that readers have decompressed or writers have buffered. The
-     * cache of descriptions may take as much again.
-     */
-    public void chargeTo(MemoryBudget budget) {
-        cache.chargeTo(budget);
-        descriptions.cache().limitTo(budget.limitBytes());
+    /** Sets the limits of the caches, and the budget of the blocks that writers have buffered. */
+    public void chargeTo(NodeMemory memory) {
+        cache.chargeTo(memory.budget(NodeMemory.Use.READ_AHEAD));
+        descriptions.cache().limitTo(memory.plan().descriptionBytes());
+        writing = memory.budget(NodeMemory.Use.BACKGROUND);
     }
 
     public Descriptions descriptions() {
@@ -270,7 +270,7 @@ public final class PackedSegments {
                         compresses,
                         blockBytes,
                         new TimeSlice(scheduler),
-                        cache.charge(0));
+                        writing.newReservation());
         PackedWriter earlier = writers.put(segment, writer);
         try {
             if (earlier != null) {
@@ -308,7 +308,7 @@ public final class PackedSegments {
                 compresses,
                 blockBytes,
                 new TimeSlice(scheduler),
-                cache.charge(0));
+                writing.newReservation());
     }
 
     /** The number of blocks here, including the header and the index; 0 if there are none. */

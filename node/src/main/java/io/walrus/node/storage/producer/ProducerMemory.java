@@ -1,5 +1,6 @@
 package io.walrus.node.storage.producer;
 
+import io.walrus.node.task.StateMemory;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -21,8 +22,6 @@ import java.util.Set;
  */
 public final class ProducerMemory {
 
-    private static final int PART_OF_HEAP = 5;
-
     /** Below the ratio at which operators are warned, so that the node helps itself first. */
     private static final double SHORT_RATIO = 0.6;
 
@@ -36,7 +35,7 @@ public final class ProducerMemory {
     private static final long STEP_BYTES = 256;
 
     private final Set<Account> holders = new LinkedHashSet<>();
-    private volatile long limitBytes = Runtime.getRuntime().maxMemory() / PART_OF_HEAP;
+    private volatile StateMemory share = StateMemory.unlimited();
     private volatile long essentialBytes;
     private volatile long reclaimableBytes;
 
@@ -71,9 +70,11 @@ public final class ProducerMemory {
         }
     }
 
-    /** Replaces the limit that follows from the size of the heap. */
-    public void limitTo(long bytes) {
-        limitBytes = bytes;
+    /** Takes the limit from this share, and counts the state there. */
+    public synchronized void chargeTo(StateMemory other) {
+        share.add(-chargedBytes());
+        share = other;
+        share.add(chargedBytes());
     }
 
     /** Opens an account for state that is all essential. */
@@ -119,20 +120,27 @@ public final class ProducerMemory {
         return Math.max(guaranteedBytes(partitions), plentifulBytes) / DECODED_FACTOR;
     }
 
+    /** Essential state also claims the reclaimable third that goes with it. */
+    private long chargedBytes() {
+        return essentialBytes + Math.max(essentialBytes / 2, reclaimableBytes);
+    }
+
     private long essentialBytesMax() {
-        return limitBytes - reclaimableBytesMax();
+        return 2 * reclaimableBytesMax();
     }
 
     private long reclaimableBytesMax() {
-        return limitBytes / 3;
+        return share.limitBytes() / 3;
     }
 
     private synchronized void set(Account account, long essential, long reclaimable) {
         if (account.isClosed) {
             return;
         }
+        long chargedBefore = chargedBytes();
         essentialBytes += essential - account.essential;
         reclaimableBytes += reclaimable - account.reclaimable;
+        share.add(chargedBytes() - chargedBefore);
         account.essential = essential;
         account.reclaimable = reclaimable;
         if (reclaimable > 0) {

@@ -8,6 +8,7 @@ import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.DirectBuffers;
 import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
@@ -177,9 +178,8 @@ final class Downloads {
         this.budget = budget;
         this.originNanos = scheduler.nanoTime();
         this.scheduler = scheduler;
-        this.limitBytes = budget.limitBytes() / 2;
-        // Ranges do not fill their last buffer, so the pool is larger than their limit.
-        this.buffers = new DirectBuffers(budget.limitBytes());
+        this.limitBytes = Fraction.DOWNLOADS.of(budget);
+        this.buffers = new DirectBuffers(Fraction.DOWNLOAD_BUFFERS.of(budget));
         this.ticker = Ticker.started(scheduler, TICK_MILLIS, this::tick);
     }
 

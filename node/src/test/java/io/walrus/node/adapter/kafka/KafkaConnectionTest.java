@@ -29,6 +29,7 @@ import io.walrus.node.security.access.Tokens;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.MemoryOwner;
+import io.walrus.node.task.MemoryPlan;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import java.io.IOException;
@@ -87,7 +88,8 @@ class KafkaConnectionTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final ManualScheduler clock = new ManualScheduler();
-    private final NodeMemory memory = new NodeMemory(8 << 20, 1 << 20, System::nanoTime);
+    private final NodeMemory memory =
+            new NodeMemory(new MemoryPlan(1 << 30, 8 << 20), 1 << 20, System::nanoTime);
     private final MemoryOwner others = new MemoryOwner();
     private final ConnectionCounts counts = new ConnectionCounts();
     private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();

@@ -9,6 +9,7 @@ import io.walrus.fuzz.Fuzzed;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.task.MemoryOwner;
+import io.walrus.node.task.MemoryPlan;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import java.net.InetAddress;
@@ -37,7 +38,8 @@ class KafkaFuzzTest {
 
     /** A connection without a socket. It parses every request, and refuses it as unsupported. */
     private static final class Session implements FrameReader.Owner {
-        private final NodeMemory memory = new NodeMemory(4 << 20, 1 << 10, System::nanoTime);
+        private final NodeMemory memory =
+                new NodeMemory(new MemoryPlan(1 << 30, 4 << 20), 1 << 10, System::nanoTime);
         private final RequestLimits limits = new RequestLimits(4 << 10, 1 << 10);
         private final Authentication authentication =
                 new Authentication(AccessGate.trusted(), () -> 1);

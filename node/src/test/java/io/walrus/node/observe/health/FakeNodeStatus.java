@@ -10,6 +10,7 @@ import io.walrus.node.observe.status.NodeFacts;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.observe.status.ReplicaCounts;
 import io.walrus.node.storage.copy.SegmentCopy;
+import io.walrus.node.task.MemoryPlan;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Stalls;
 import io.walrus.report.GroupReport;
@@ -140,7 +141,7 @@ public final class FakeNodeStatus implements NodeStatus {
 
     @Override
     public NodeMemory memory() {
-        return new NodeMemory(16 << 20, 1 << 20, System::nanoTime);
+        return new NodeMemory(new MemoryPlan(1 << 30, 16 << 20), 1 << 20, System::nanoTime);
     }
 
     @Override

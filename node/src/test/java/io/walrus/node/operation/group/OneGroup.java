@@ -34,6 +34,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.StateMemory;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -137,7 +138,7 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
                         metadata,
                         this,
                         budget,
-                        STATE_BYTES_MAX,
+                        new StateMemory(STATE_BYTES_MAX),
                         scheduler,
                         () -> scheduler.currentTimeMillis() + wallOffsetMillis);
     }

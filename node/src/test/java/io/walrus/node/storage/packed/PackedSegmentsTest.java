@@ -19,6 +19,8 @@ import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredBatch;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryPlan;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.wal.Entry;
 import java.io.IOException;
@@ -296,8 +298,9 @@ final class PackedSegmentsTest extends PackedFixture {
     @Test
     void scanDoesNotFillTheCache() {
         SegmentStore store = open("a", ZSTD);
-        var budget = new MemoryBudget(1 << 20);
-        store.packed().chargeTo(budget);
+        var memory = new NodeMemory(new MemoryPlan(1 << 30, 8 << 20), 1 << 20, System::nanoTime);
+        store.chargeTo(memory);
+        MemoryBudget budget = memory.budget(NodeMemory.Use.READ_AHEAD);
         long bytes = write(store, sparse()).bytes();
 
         readAll(store, COMPACTED, 0, offset -> {});
@@ -327,8 +330,10 @@ final class PackedSegmentsTest extends PackedFixture {
     @Test
     void cacheTakesAtMostHalfOfItsBudgetAndReturnsItWhenIdle() {
         SegmentStore store = open("a", ZSTD);
-        var budget = new MemoryBudget(16_000);
-        store.packed().chargeTo(budget);
+        var memory =
+                new NodeMemory(new MemoryPlan(1 << 30, 8L * 16_000), 1 << 20, System::nanoTime);
+        store.chargeTo(memory);
+        MemoryBudget budget = memory.budget(NodeMemory.Use.READ_AHEAD);
         write(store, sparse());
 
         var used = new ArrayList<Long>();

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryPlan;
+import io.walrus.node.task.NodeMemory;
 import io.walrus.wal.Entry;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,8 +49,9 @@ final class PackedWriterTest extends PackedFixture {
     @ValueSource(booleans = {false, true})
     void bufferedBatchIsChargedEvenBeyondTheBudget(boolean aborts) {
         SegmentStore store = open("a", PackOptions.DEFAULTS);
-        var budget = new MemoryBudget(1_000);
-        store.packed().chargeTo(budget);
+        var memory = new NodeMemory(new MemoryPlan(1 << 30, 8L * 1_000), 1 << 20, System::nanoTime);
+        store.chargeTo(memory);
+        MemoryBudget budget = memory.budget(NodeMemory.Use.BACKGROUND);
         PackedWriter writer = store.packed().writer(COMPACTED, 8);
 
         batches(30_000, 8)

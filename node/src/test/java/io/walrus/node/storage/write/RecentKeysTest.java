@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.ProducerMemory;
+import io.walrus.node.task.StateMemory;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
 import java.nio.ByteBuffer;
@@ -32,7 +33,7 @@ final class RecentKeysTest {
 
     @Test
     void leastRecentlyWrittenKeyIsForgottenAndStaysChanged() {
-        budget.limitTo(1L << 30);
+        budget.chargeTo(new StateMemory(1L << 30));
         assertThat(isUnchanged(0, 0)).isTrue();
         write(0, RecentKeys.KEYS_MAX);
         write(0, 1);
@@ -44,7 +45,7 @@ final class RecentKeysTest {
 
     @Test
     void shortageOfMemoryDropsTheKeys() {
-        budget.limitTo(60_000);
+        budget.chargeTo(new StateMemory(60_000));
         assertThat(isUnchanged(0, 0)).isTrue();
         write(0, 10);
         assertThat(budget.usedBytes()).isPositive();

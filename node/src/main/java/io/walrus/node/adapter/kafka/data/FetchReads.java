@@ -12,6 +12,7 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.read.RecordSink.Isolation;
 import io.walrus.node.task.DirectBuffers;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
@@ -101,7 +102,8 @@ final class FetchReads {
         this.scheduler = services.scheduler();
         this.buffers =
                 new DirectBuffers(
-                        services.memory().budget(NodeMemory.Use.REPLIES).limitBytes() / 2);
+                        Fraction.FETCH_BUFFERS.of(
+                                services.memory().budget(NodeMemory.Use.REPLIES)));
     }
 
     FetchedRecords emptyAt(long topicOffset, Isolation isolation) {
@@ -142,7 +144,7 @@ final class FetchReads {
      */
     private void readAhead(Range range, long topicOffset, int depth, CompletionStage<Void> turn) {
         var start = new Start(range, topicOffset);
-        long usedBytesMax = budget.limitBytes() / (depth == 1 ? 2 : 8);
+        long usedBytesMax = (depth == 1 ? Fraction.NEXT_FETCH : Fraction.LATER_FETCHES).of(budget);
         if (!prepared.containsKey(start) && budget.usedBytes() + range.bytesMax() <= usedBytesMax) {
             prepare(range, start, depth * KEEP_MILLIS, turn);
         }

@@ -5,6 +5,7 @@ import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.task.MemoryOwner;
+import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Ticker;
@@ -33,9 +34,6 @@ import org.jspecify.annotations.Nullable;
 final class FetchSessions {
 
     private static final long CHECK_MILLIS = 500;
-
-    /** The sessions together may use this fraction of the memory for reading ahead. */
-    private static final int SHARE_DIVISOR = 4;
 
     private final KafkaServices services;
     private final FetchReads reads;
@@ -123,7 +121,7 @@ final class FetchSessions {
 
     private boolean tryReserve(long bytes) {
         long usedBytes = memory.bytes() - freedBytes.get();
-        return usedBytes + bytes <= memory.budget().limitBytes() / SHARE_DIVISOR
+        return usedBytes + bytes <= Fraction.FETCH_SESSIONS.of(memory.budget())
                 && memory.tryAdd(bytes);
     }
 

@@ -30,7 +30,7 @@ public final class GroupApis implements AutoCloseable {
                         services.plane().failingRequests(),
                         services.groupThread(),
                         new Shard.Settings(
-                                Runtime.getRuntime().maxMemory() / 16,
+                                services.memory()::kafkaCoordinator,
                                 services.options().rebalanceDelayMillis()));
         services.plane().limits().watch(coordinators::measure);
         var finder = new CoordinatorFinder(services);

@@ -15,6 +15,7 @@ import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.StateMemory;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.HashSet;
@@ -26,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
@@ -52,10 +54,10 @@ final class Shard {
     /**
      * What the node determines for each of its shards.
      *
-     * @param bytesMax the heap that the groups of one shard may use
+     * @param memory the heap that the groups of the shard with a given index may use
      * @param rebalanceDelayMillis how long an empty classic group waits for more members
      */
-    record Settings(long bytesMax, int rebalanceDelayMillis) {}
+    record Settings(IntFunction<StateMemory> memory, int rebalanceDelayMillis) {}
 
     private final StoredOffsets offsets;
     private final Executor thread;
@@ -82,7 +84,12 @@ final class Shard {
         this.kafka =
                 ShardFactory.create(offsets, tasks, scheduler, settings.rebalanceDelayMillis());
         this.memory =
-                new ShardMemory(settings.bytesMax(), offsets, tasks, kafka, scheduler::nanoTime);
+                new ShardMemory(
+                        settings.memory().apply(offsets.index()),
+                        offsets,
+                        tasks,
+                        kafka,
+                        scheduler::nanoTime);
     }
 
     /**
@@ -406,6 +413,7 @@ final class Shard {
         if (!isUnloaded) {
             isUnloaded = true;
             tasks.cancelAll();
+            memory.close();
             List.copyOf(waiting.keySet())
                     .forEach(
                             response ->

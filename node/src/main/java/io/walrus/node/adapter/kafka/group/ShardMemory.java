@@ -6,6 +6,7 @@ import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.operation.kafkagroup.StoredOffsets;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Shares;
+import io.walrus.node.task.StateMemory;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the heap that the groups of one shard use. At the limit, new members and offsets are
- * refused, while existing members may continue up to twice the limit. Only the coordinator's thread
- * may call, except for {@link #usedRatio}.
+ * refused, while existing members may continue up to twice the maximum. Only the coordinator's
+ * thread may call, except for {@link #usedRatio}.
  */
 final class ShardMemory {
 
@@ -30,7 +31,7 @@ final class ShardMemory {
     private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int MEMBER_BYTES = 500;
 
-    private final long bytesMax;
+    private final StateMemory share;
     private final StoredOffsets offsets;
     private final ShardTasks tasks;
     private final GroupCoordinatorShard kafka;
@@ -47,6 +48,7 @@ final class ShardMemory {
     private long joinedBytes;
     private long reservedBytes;
     private long sweptNanos;
+    private boolean isClosed;
     private volatile long measuredBytes;
     private volatile Refused refused;
 
@@ -54,12 +56,12 @@ final class ShardMemory {
     private record Refused(long bytes, long nanos) {}
 
     ShardMemory(
-            long bytesMax,
+            StateMemory share,
             StoredOffsets offsets,
             ShardTasks tasks,
             GroupCoordinatorShard kafka,
             LongSupplier clockNanos) {
-        this.bytesMax = bytesMax;
+        this.share = share;
         this.offsets = offsets;
         this.tasks = tasks;
         this.kafka = kafka;
@@ -70,14 +72,21 @@ final class ShardMemory {
 
     /** Updates {@link #usedRatio} after a change of the groups. */
     void measure() {
-        measuredBytes = usedBytes();
+        long bytes = isClosed ? 0 : usedBytes();
+        share.add(bytes - measuredBytes);
+        measuredBytes = bytes;
+    }
+
+    void close() {
+        isClosed = true;
+        measure();
     }
 
     /** A refused request counts for a minute, since the groups never quite fill the limit. */
     double usedRatio() {
         Refused latest = refused;
         boolean isRecent = clockNanos.getAsLong() - latest.nanos() < RECENT_NANOS;
-        return (double) (measuredBytes + (isRecent ? latest.bytes() : 0)) / bytesMax;
+        return (double) (measuredBytes + (isRecent ? latest.bytes() : 0)) / share.limitBytes();
     }
 
     /** Admits a request that adds this many bytes to a group, or returns why it may not. */
@@ -87,7 +96,7 @@ final class ShardMemory {
 
     Optional<String> admit(
             RequestContext context, String sender, String group, long bytes, boolean isNew) {
-        long limit = isNew ? bytesMax : 2 * bytesMax;
+        long limit = isNew ? share.limitBytes() : 2 * share.bytesMax();
         long now = clockNanos.getAsLong();
         boolean isNear = !WithinShare.allows(usedBytes() + bytes, limit - usedBytes() - bytes);
         // Members that have left would otherwise add up until the limit seems to be near.
@@ -109,7 +118,8 @@ final class ShardMemory {
     }
 
     private Optional<String> refusal(String user, long bytes, long limit) {
-        long free = Math.min(2 * bytesMax, limit + excessOfAnother(user)) - usedBytes() - bytes;
+        long free =
+                Math.min(2 * share.bytesMax(), limit + excessOfAnother(user)) - usedBytes() - bytes;
         return free < 0
                 ? Optional.of(whyFull())
                 : Shares.refusal(Limit.KAFKA_GROUP_MEMORY, user, heldBy(user) + bytes, free);
@@ -123,7 +133,7 @@ final class ShardMemory {
                         .mapToLong(this::heldBy)
                         .max()
                         .orElse(0);
-        long room = Math.max(0, bytesMax - (usedBytes() - largest));
+        long room = Math.max(0, share.limitBytes() - (usedBytes() - largest));
         return largest > heldBy(user) ? Math.max(0, largest - room / 10 * 9) : 0;
     }
 
@@ -142,7 +152,7 @@ final class ShardMemory {
     private String whyFull() {
         return ("the Kafka groups in one partition of %s use about %d KiB, and the request would exceed the limit of"
                         + " %d KiB; delete unused groups, or give the node a larger heap")
-                .formatted(OffsetsTopic.NAME, usedBytes() >> 10, bytesMax >> 10);
+                .formatted(OffsetsTopic.NAME, usedBytes() >> 10, share.limitBytes() >> 10);
     }
 
     /** Counts the bytes of a request until it completes, since the state lacks them until then. */

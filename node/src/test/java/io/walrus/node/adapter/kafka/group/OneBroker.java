@@ -19,6 +19,7 @@ import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Reservation;
+import io.walrus.node.task.StateMemory;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -105,7 +106,8 @@ final class OneBroker implements AutoCloseable {
                         clock,
                         outcomes,
                         thread,
-                        new Shard.Settings(BYTES_MAX, rebalanceDelayMillis));
+                        new Shard.Settings(
+                                index -> new StateMemory(BYTES_MAX), rebalanceDelayMillis));
         members = new MemberApis(coordinators);
         offsets = new OffsetApis(coordinators, node.metadata, topics);
         admin = new GroupAdminApis(coordinators);

@@ -1,4 +1,4 @@
-package io.walrus.node.operation.coordinator;
+package io.walrus.node.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

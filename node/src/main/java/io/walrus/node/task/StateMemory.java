@@ -1,0 +1,73 @@
+package io.walrus.node.task;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Counts the heap of one kind of state, which its owners cannot drop or wait for. Each kind has its
+ * own maximum, and all kinds on a node share {@link MemoryPlan#stateBytes}. Thread-safe.
+ */
+public final class StateMemory {
+
+    /** A state of this size may always grow, so that a large one does not stop the others. */
+    private static final long SMALL_STATE_BYTES = 256 << 10;
+
+    private final long bytesMax;
+    private final AtomicLong sharedFreeBytes;
+    private final AtomicLong usedBytes = new AtomicLong();
+
+    private volatile Runnable whenBelowLimit = () -> {};
+
+    /** Creates a limit that shares nothing. */
+    public StateMemory(long bytesMax) {
+        this(bytesMax, new AtomicLong(bytesMax));
+    }
+
+    StateMemory(long bytesMax, AtomicLong sharedFreeBytes) {
+        this.bytesMax = bytesMax;
+        this.sharedFreeBytes = sharedFreeBytes;
+        sharedFreeBytes.addAndGet(-atLeastGuaranteed(0));
+    }
+
+    /** For owners that enforce a limit of their own. */
+    public static StateMemory unlimited() {
+        return new StateMemory(Long.MAX_VALUE);
+    }
+
+    /** Sets what runs each time that this kind shrinks below the limit. It must not block. */
+    public void whenBelowLimit(Runnable listener) {
+        whenBelowLimit = listener;
+    }
+
+    public long bytesMax() {
+        return bytesMax;
+    }
+
+    /** The maximum, or less while the other kinds leave no room for it. */
+    public long limitBytes() {
+        long room = atLeastGuaranteed(usedBytes.get()) + sharedFreeBytes.get();
+        return Math.min(bytesMax, atLeastGuaranteed(room));
+    }
+
+    /** Returns whether a state of this size may grow. */
+    public boolean mayGrow(long bytes) {
+        return bytes < SMALL_STATE_BYTES || Math.max(bytes, usedBytes.get()) < limitBytes();
+    }
+
+    public double usedRatio() {
+        return (double) usedBytes.get() / limitBytes();
+    }
+
+    /** Records that a state has grown or shrunk by this many bytes. */
+    public void add(long bytes) {
+        long used = usedBytes.addAndGet(bytes);
+        sharedFreeBytes.addAndGet(atLeastGuaranteed(used - bytes) - atLeastGuaranteed(used));
+        long limit = limitBytes();
+        if (used < limit && used - bytes >= limit) {
+            whenBelowLimit.run();
+        }
+    }
+
+    private long atLeastGuaranteed(long bytes) {
+        return Math.max(bytes, MemoryPlan.guaranteedBytes(bytesMax));
+    }
+}
