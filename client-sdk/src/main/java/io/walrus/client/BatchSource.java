@@ -86,11 +86,7 @@ final class BatchSource {
                                 return withTimes(batch, timed.entries());
                             }
                             if (reply instanceof Reply.Err err && err.code() != ErrorCode.GONE) {
-                                WalrusClientException refused =
-                                        WalrusClientException.refused(read, err);
-                                if (!UnsupportedVerb.isCauseOf(refused)) {
-                                    throw refused;
-                                }
+                                Replies.acceptedOrUnsupported(read, err);
                                 asksForTimes = false;
                             }
                             return found;
@@ -107,14 +103,7 @@ final class BatchSource {
                             timed.get(entries.size()).getLong(0),
                             StoredRecord.NO_OFFSET,
                             entry.record());
-            entries.add(
-                    new Entry(
-                            entry.segment(),
-                            entry.offset(),
-                            entry.nextOffset(),
-                            entry.payload(),
-                            entry.partition(),
-                            stored));
+            entries.add(Entry.of(entry.segment(), entry.offset(), entry.partition(), stored));
         }
         Entry last = entries.get(entries.size() - 1);
         return FoundEntries.of(entries, new Place(last.segment(), last.nextOffset()));

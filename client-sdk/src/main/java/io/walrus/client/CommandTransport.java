@@ -52,12 +52,7 @@ public interface CommandTransport {
      * @return a future with the reply to the READ, or with the error reply to the WAIT
      */
     default Future<Reply> sendApart(Command.Wait wait, Command.Read read) {
-        return sendApart(wait)
-                .compose(
-                        waited ->
-                                waited instanceof Reply.Err
-                                        ? Future.succeededFuture(waited)
-                                        : send(read));
+        return readAfter(sendApart(wait), read);
     }
 
     /**
@@ -89,12 +84,13 @@ public interface CommandTransport {
      * identify their topic by id. The second request may also be a READR or a READX.
      */
     default Future<Reply> sendApart(PinnedCommand wait, PinnedCommand read) {
-        return sendApart(wait)
-                .compose(
-                        waited ->
-                                waited instanceof Reply.Err
-                                        ? Future.succeededFuture(waited)
-                                        : send(read));
+        return readAfter(sendApart(wait), read);
+    }
+
+    private Future<Reply> readAfter(Future<Reply> wait, Command read) {
+        return wait.compose(
+                waited ->
+                        waited instanceof Reply.Err ? Future.succeededFuture(waited) : send(read));
     }
 
     /**

@@ -30,6 +30,10 @@ public record Entry(
         this(segment, offset, nextOffset, payload, 0, plain(payload));
     }
 
+    static Entry of(int segment, long offset, int partition, StoredRecord stored) {
+        return new Entry(segment, offset, offset + 1, stored.record().payload(), partition, stored);
+    }
+
     /** Returns the record of an entry of which only the payload is known. */
     static StoredRecord plain(Buffer payload) {
         return new StoredRecord(

@@ -55,14 +55,7 @@ record FoundEntries(EntryBatch batch, OptionalLong missed) {
                     read instanceof Command.Read
                             ? Entry.plain(entry)
                             : Entry.decode(isPlaced ? PlacedRead.recordOf(entry) : entry);
-            entries.add(
-                    new Entry(
-                            next.segment(),
-                            offset,
-                            following,
-                            stored.record().payload(),
-                            partition,
-                            stored));
+            entries.add(Entry.of(next.segment(), offset, partition, stored));
         }
         return new FoundEntries(
                 new EntryBatch(entries, next),

@@ -3,7 +3,6 @@ package io.walrus.client;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
@@ -233,15 +232,8 @@ final class GroupRequests {
                                 incarnations.forget(
                                         new GroupCommand.State(command.topic(), name), ids);
                             }
-                            return accepted(command, reply);
+                            return Replies.accepted(command, reply);
                         });
-    }
-
-    static Reply accepted(Command command, Reply reply) {
-        if (reply instanceof Reply.Err err) {
-            throw WalrusClientException.refused(command, err);
-        }
-        return reply;
     }
 
     private static boolean isDeleted(Throwable failure) {

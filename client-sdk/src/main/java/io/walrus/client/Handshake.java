@@ -118,7 +118,7 @@ final class Handshake implements FrameHandler {
         }
         try {
             Reply reply = ReplyParser.parse(request.verb(), bytes, start, end);
-            if (refusedToken != null && hasLogins(SessionCompression.helloIn(reply))) {
+            if (refusedToken != null && hasLogins(Replies.jsonOrEmpty(reply))) {
                 verified.tryFail(refusedToken);
             } else if (reply instanceof Reply.Err err) {
                 onError(request, err);

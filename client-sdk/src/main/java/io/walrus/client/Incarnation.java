@@ -1,11 +1,9 @@
 package io.walrus.client;
 
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.text.JsonText;
 
 /**
  * The ids that distinguish a topic and a group from earlier and later ones with the same names. An
@@ -17,30 +15,14 @@ record Incarnation(long topicId, long groupId) {
 
     /** The ids in a reply to STATE or GROUP; {@link #ANY} if the server does not report them. */
     static Incarnation in(Reply reply) {
-        if (!(reply instanceof Reply.Json json)) {
-            return ANY;
-        }
-        try {
-            var state = JsonText.parseObject(json.text());
-            return new Incarnation(id(state, "topic_id"), id(state, "group_id"));
-        } catch (DecodeException notAnObject) {
-            return ANY;
-        }
+        JsonObject state = Replies.jsonOrEmpty(reply);
+        return new Incarnation(
+                Replies.number(state, "topic_id"), Replies.number(state, "group_id"));
     }
 
     /** Like {@link #in}, but throws if a server that knows the verb has refused the question. */
     static Incarnation answerTo(Command question, Reply reply) {
-        if (reply instanceof Reply.Err err) {
-            WalrusClientException refused = WalrusClientException.refused(question, err);
-            if (!UnsupportedVerb.isCauseOf(refused)) {
-                throw refused;
-            }
-        }
-        return in(reply);
-    }
-
-    private static long id(JsonObject state, String key) {
-        return state.getValue(key) instanceof Number id ? Math.max(0, id.longValue()) : 0;
+        return in(Replies.acceptedOrUnsupported(question, reply));
     }
 
     boolean isAny() {

@@ -127,8 +127,7 @@ final class KeyRead {
                                     stored.topicOffset()),
                     null);
         }
-        Buffer payload = stored.record().payload();
-        entries.add(new Entry(segment, offset, offset + 1, payload, partition.index(), stored));
+        entries.add(Entry.of(segment, offset, partition.index(), stored));
     }
 
     private void continueAfter(KeyPage page) {

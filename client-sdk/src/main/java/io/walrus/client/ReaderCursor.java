@@ -180,7 +180,7 @@ final class ReaderCursor {
             serverSeeks = false;
             return advance(to);
         }
-        if (!isMoved(failure)) {
+        if (!WalrusClientException.hasCode(failure, ErrorCode.CURSOR_MOVED)) {
             noteOpenOutcome(to, failure);
             return Future.failedFuture(failure);
         }
@@ -215,10 +215,5 @@ final class ReaderCursor {
         committed = place;
         perhaps = null;
         isStored = true;
-    }
-
-    private static boolean isMoved(Throwable failure) {
-        return failure instanceof WalrusClientException refused
-                && refused.errorCode().filter(ErrorCode.CURSOR_MOVED::equals).isPresent();
     }
 }

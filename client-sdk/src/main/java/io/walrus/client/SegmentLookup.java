@@ -1,13 +1,14 @@
 package io.walrus.client;
 
+import static io.walrus.client.Replies.jsonOrEmpty;
+import static io.walrus.client.Replies.number;
+
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.text.JsonText;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -47,20 +48,14 @@ final class SegmentLookup {
     }
 
     private Future<Found> found(Command.OnTopic question, AsyncResult<Reply> answer) {
-        if (answer.succeeded() && answer.result() instanceof Reply.Json json) {
-            JsonObject state = parse(json);
-            hasLongHistory |= state.containsKey("merged_segments");
-            int segment = (int) number(state, "current_segment");
-            if (segment > 0) {
-                return leaders.to((int) number(state, "leader_node"))
-                        .map(
-                                connection ->
-                                        new Found(
-                                                number(state, "topic_id"),
-                                                segment,
-                                                connection,
-                                                (int) Math.max(1, number(state, "partitions"))));
-            }
+        JsonObject state = jsonOrEmpty(answer.result());
+        hasLongHistory |= state.containsKey("merged_segments");
+        int segment = (int) number(state, "current_segment");
+        if (segment > 0) {
+            long topicId = number(state, "topic_id");
+            int partitions = (int) Math.max(1, number(state, "partitions"));
+            return leaders.to((int) number(state, "leader_node"))
+                    .map(connection -> new Found(topicId, segment, connection, partitions));
         }
         if (question instanceof RecordCommand.Leader && answer.result() instanceof Reply.Err) {
             // The topic may have gained partitions, or the cluster may have been replaced.
@@ -68,18 +63,6 @@ final class SegmentLookup {
             return openSegment(question.topic());
         }
         return Future.failedFuture(AppendFailures.of(question, answer));
-    }
-
-    private static JsonObject parse(Reply.Json state) {
-        try {
-            return JsonText.parseObject(state.text());
-        } catch (DecodeException strange) {
-            return new JsonObject();
-        }
-    }
-
-    private static long number(JsonObject state, String key) {
-        return state.getValue(key) instanceof Number number ? number.longValue() : 0;
     }
 
     /**
@@ -104,7 +87,7 @@ final class SegmentLookup {
                                         ? Future.succeededFuture(
                                                 new Place(
                                                         place.segment(),
-                                                        number(parse(json), "offset")))
+                                                        number(jsonOrEmpty(json), "offset")))
                                         : Future.failedFuture(AppendFailures.of(question, answer)));
     }
 

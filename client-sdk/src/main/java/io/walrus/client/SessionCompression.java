@@ -1,7 +1,6 @@
 package io.walrus.client;
 
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.internal.BatchCodec;
@@ -16,7 +15,6 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
-import io.walrus.text.JsonText;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,7 +164,7 @@ final class SessionCompression {
     Reply received(Command sent, Reply reply, int replyBytes) {
         if (hello == Hello.SENT && sent instanceof Command.Hello) {
             hello = Hello.ANSWERED;
-            learn(helloIn(reply));
+            learn(Replies.jsonOrEmpty(reply));
         } else if (reply instanceof Reply.Batch batch) {
             if (sent instanceof BatchCommand.Read read) {
                 return expanded(read, batch);
@@ -174,16 +172,6 @@ final class SessionCompression {
             plainReadBytes += replyBytes;
         }
         return reply;
-    }
-
-    static JsonObject helloIn(Reply reply) {
-        try {
-            return reply instanceof Reply.Json json
-                    ? JsonText.parseObject(json.text())
-                    : new JsonObject();
-        } catch (DecodeException unreadable) {
-            return new JsonObject();
-        }
     }
 
     private void learn(JsonObject server) {

@@ -52,8 +52,7 @@ final class TableRows {
                             appendedMillis,
                             topicOffset,
                             StoredRecord.decode(Buffer.buffer(stored)).record());
-            return new Entry(
-                    segment, offset, offset + 1, record.record().payload(), partition, record);
+            return Entry.of(segment, offset, partition, record);
         }
 
         /** Whether it was read ahead, given the reader's next topic offset in each partition. */

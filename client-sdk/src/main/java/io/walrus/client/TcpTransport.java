@@ -240,7 +240,7 @@ final class TcpTransport implements TcpSession.Owner {
     @Override
     public void onHello(Reply reply) {
         if (reply instanceof Reply.Json) {
-            owner.onHello(SessionCompression.helloIn(reply));
+            owner.onHello(Replies.jsonOrEmpty(reply));
         }
     }
 

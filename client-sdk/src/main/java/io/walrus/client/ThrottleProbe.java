@@ -89,7 +89,7 @@ final class ThrottleProbe {
     }
 
     private boolean onHello(Reply reply) {
-        return reply instanceof Reply.Json && onHello(SessionCompression.helloIn(reply));
+        return reply instanceof Reply.Json && onHello(Replies.jsonOrEmpty(reply));
     }
 
     /** Notes whether the node supports quotas, and returns whether it throttles the user. */

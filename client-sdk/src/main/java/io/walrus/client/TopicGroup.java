@@ -1,6 +1,7 @@
 package io.walrus.client;
 
-import static io.walrus.client.GroupRequests.accepted;
+import static io.walrus.client.Replies.accepted;
+import static io.walrus.client.VerbClient.json;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -17,7 +18,6 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionalProducer;
 import io.walrus.report.GroupReport;
 import io.walrus.report.ReportJson;
-import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -480,7 +480,7 @@ public final class TopicGroup {
      * {@code taken} and {@code overdue}.
      */
     public Future<JsonObject> state() {
-        return ask(stateCommand(), TopicGroup::json);
+        return ask(stateCommand(), VerbClient::json);
     }
 
     /** Returns the same as {@link #state}, as a record. */
@@ -529,10 +529,6 @@ public final class TopicGroup {
     /** Deletes the group and its state. The topic and the dead letters remain. */
     public Future<Void> delete() {
         return done(new GroupCommand.Delete(topic, name));
-    }
-
-    private static JsonObject json(Reply reply) {
-        return JsonText.parseObject(((Reply.Json) reply).text());
     }
 
     private Future<Void> done(Command command) {

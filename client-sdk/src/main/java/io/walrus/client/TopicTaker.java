@@ -143,14 +143,10 @@ public final class TopicTaker implements ReadStream<Buffer> {
                                     return Future.succeededFuture(
                                             some.entries().subList(1, some.entries().size()));
                                 }
-                                if (!(reply instanceof Reply.Err err)) {
-                                    return Future.succeededFuture(List.of());
-                                }
-                                WalrusClientException refused =
-                                        WalrusClientException.refused(command, err);
-                                return UnsupportedVerb.isCauseOf(refused)
+                                Replies.acceptedOrUnsupported(command, reply);
+                                return reply instanceof Reply.Err
                                         ? take(entries)
-                                        : Future.failedFuture(refused);
+                                        : Future.succeededFuture(List.of());
                             });
         }
 

@@ -49,7 +49,7 @@ final class TransactionRequests implements RetryPolicy.Timer {
 
     /** Sends a request once. A refusal fails the future. */
     Future<Reply> send(Command command) {
-        return client.send(command).map(reply -> GroupRequests.accepted(command, reply));
+        return client.send(command).map(reply -> Replies.accepted(command, reply));
     }
 
     <T> Future<T> retried(Supplier<Future<T>> request) {

@@ -726,11 +726,8 @@ final class VerbClient implements WalrusClient {
             Future<Reply> answer, Command command, Function<Reply, T> read) {
         return answer.map(
                 reply -> {
-                    if (reply instanceof Reply.Err err) {
-                        throw WalrusClientException.refused(command, err);
-                    }
                     try {
-                        return read.apply(reply);
+                        return read.apply(Replies.accepted(command, reply));
                     } catch (UnexpectedReply | DecodeException malformed) {
                         throw WalrusClientException.sent(
                                 WalrusClientException.Kind.MALFORMED,

@@ -33,7 +33,6 @@ import io.walrus.report.SetAsideList;
 import io.walrus.report.TopicState;
 import io.walrus.report.TransactionList;
 import io.walrus.report.Usage;
-import io.walrus.text.JsonText;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -147,10 +146,8 @@ public interface WalrusClient {
                                         .compose(created -> accepted(change))
                                         .mapEmpty();
                             }
-                            return reply instanceof Reply.Err err
-                                    ? Future.failedFuture(
-                                            WalrusClientException.refused(create, err))
-                                    : Future.succeededFuture();
+                            Replies.accepted(create, reply);
+                            return Future.succeededFuture();
                         });
     }
 
@@ -767,17 +764,10 @@ public interface WalrusClient {
     }
 
     private Future<JsonObject> acceptedJson(Command command) {
-        return accepted(command).map(reply -> JsonText.parseObject(((Reply.Json) reply).text()));
+        return accepted(command).map(VerbClient::json);
     }
 
     private Future<Reply> accepted(Command command) {
-        return send(command)
-                .map(
-                        reply -> {
-                            if (reply instanceof Reply.Err err) {
-                                throw WalrusClientException.refused(command, err);
-                            }
-                            return reply;
-                        });
+        return send(command).map(reply -> Replies.accepted(command, reply));
     }
 }
