@@ -98,16 +98,7 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     @Override
-    public byte[] read(String key, long position, int length) throws IOException {
-        return readWith(RangeReader.WHOLE, key, position, length);
-    }
-
-    @Override
-    public int read(String key, long position, int length, Receiver receiver) throws IOException {
-        return readWith(RangeReader.into(receiver), key, position, length);
-    }
-
-    private <T> T readWith(RangeReader<T> reader, String key, long position, int length)
+    public <T> T read(String key, long position, int length, RangeReader<T> reader)
             throws IOException {
         try (FileChannel file = FileChannel.open(fileOf(key))) {
             int bytesDue = (int) Math.max(0, Math.min(length, file.size() - position));

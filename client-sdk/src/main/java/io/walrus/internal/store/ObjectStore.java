@@ -52,17 +52,18 @@ public interface ObjectStore extends Closeable {
 
     /**
      * Reads a range with one request, or fails with {@link StoreException.Kind#NOT_FOUND}. The
-     * result is shorter than the range only if the object ends first.
+     * reader gets fewer bytes only if the object ends first. After a broken transfer, it may be
+     * called again.
      */
-    byte[] read(String key, long position, int length) throws IOException;
+    <T> T read(String key, long position, int length, RangeReader<T> reader) throws IOException;
 
-    /**
-     * Like the method above, but needs no array for the whole range. Returns the number of bytes.
-     */
+    default byte[] read(String key, long position, int length) throws IOException {
+        return read(key, position, length, RangeReader.WHOLE);
+    }
+
+    /** Needs no array for the whole range, and returns the number of bytes. */
     default int read(String key, long position, int length, Receiver receiver) throws IOException {
-        byte[] bytes = read(key, position, length);
-        receiver.put(0, bytes, bytes.length);
-        return bytes.length;
+        return read(key, position, length, RangeReader.into(receiver));
     }
 
     default byte[] read(String key) throws IOException {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /** Reads a range from a stream that should have exactly the bytes that are due. */
-interface RangeReader<T> {
+public interface RangeReader<T> {
     RangeReader<byte[]> WHOLE = (in, bytesDue) -> fill(in, new byte[bytesDue], bytesDue);
     int PIECE_BYTES = 64 << 10;
 

@@ -2,7 +2,9 @@ package io.walrus.cli.backup;
 
 import io.walrus.internal.store.DirectoryStore;
 import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.RangeReader;
 import io.walrus.internal.store.StoreException;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -96,14 +98,15 @@ public final class ObservedBucket implements ObjectStore {
     }
 
     @Override
-    public byte[] read(String key, long position, int length) throws IOException {
+    public <T> T read(String key, long position, int length, RangeReader<T> reader)
+            throws IOException {
         send("read " + key);
         byte[] bytes = files.read(key, position, length);
         readBytes.addAndGet(bytes.length);
         if (garblesNextRead.getAndSet(false)) {
             bytes[0] ^= 1;
         }
-        return bytes;
+        return reader.read(new ByteArrayInputStream(bytes), bytes.length);
     }
 
     @Override

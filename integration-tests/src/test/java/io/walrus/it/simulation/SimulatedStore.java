@@ -1,7 +1,9 @@
 package io.walrus.it.simulation;
 
 import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.RangeReader;
 import io.walrus.internal.store.StoreException;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -219,7 +221,8 @@ final class SimulatedStore {
         }
 
         @Override
-        public byte[] read(String key, long position, int length) throws IOException {
+        public <T> T read(String key, long position, int length, RangeReader<T> reader)
+                throws IOException {
             request("reads", key, () -> {});
             byte[] bytes =
                     visible(key)
@@ -229,10 +232,12 @@ final class SimulatedStore {
                                             new StoreException(
                                                     StoreException.Kind.NOT_FOUND,
                                                     key + " does not exist"));
-            return Arrays.copyOfRange(
-                    bytes,
-                    (int) Math.min(position, bytes.length),
-                    (int) Math.min(position + length, bytes.length));
+            byte[] range =
+                    Arrays.copyOfRange(
+                            bytes,
+                            (int) Math.min(position, bytes.length),
+                            (int) Math.min(position + length, bytes.length));
+            return reader.read(new ByteArrayInputStream(range), range.length);
         }
 
         @Override

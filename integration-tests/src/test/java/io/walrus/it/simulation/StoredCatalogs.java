@@ -2,11 +2,13 @@ package io.walrus.it.simulation;
 
 import io.walrus.cli.backup.BackupCommands;
 import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.RangeReader;
 import io.walrus.internal.store.StoreException;
 import io.walrus.node.command.store.StoreContents;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
@@ -58,12 +60,15 @@ final class StoredCatalogs implements ObjectStore {
     }
 
     @Override
-    public byte[] read(String key, long position, int length) throws IOException {
+    public <T> T read(String key, long position, int length, RangeReader<T> reader)
+            throws IOException {
         byte[] bytes =
                 store.stored(key)
                         .orElseThrow(() -> new StoreException(StoreException.Kind.NOT_FOUND, key));
-        return Arrays.copyOfRange(
-                bytes, (int) position, (int) Math.min(bytes.length, position + length));
+        byte[] range =
+                Arrays.copyOfRange(
+                        bytes, (int) position, (int) Math.min(bytes.length, position + length));
+        return reader.read(new ByteArrayInputStream(range), range.length);
     }
 
     @Override

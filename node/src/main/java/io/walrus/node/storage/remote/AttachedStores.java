@@ -2,6 +2,7 @@ package io.walrus.node.storage.remote;
 
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.ObjectStores;
+import io.walrus.internal.store.RangeReader;
 import io.walrus.internal.store.StoreException;
 import io.walrus.metadata.RemoteCopy;
 import java.io.IOException;
@@ -24,10 +25,6 @@ public final class AttachedStores {
 
     /** Beyond this, the store that was used longest ago is closed. */
     private static final int OPEN_MAX = 64;
-
-    private interface Read<T> {
-        T from(ObjectStore store, String key) throws IOException;
-    }
 
     private final RemoteStore.Opener opener;
     private final Map<String, ObjectStore> opened = new LinkedHashMap<>(16, 0.75f, true);
@@ -120,31 +117,22 @@ public final class AttachedStores {
         }
 
         @Override
-        public byte[] read(String key, long position, int length) throws IOException {
-            return route(key, (store, there) -> store.read(there, position, length));
-        }
-
-        @Override
-        public int read(String key, long position, int length, Receiver receiver)
+        public <T> T read(String key, long position, int length, RangeReader<T> reader)
                 throws IOException {
-            return route(key, (store, there) -> store.read(there, position, length, receiver));
-        }
-
-        private <T> T route(String key, Read<T> read) throws IOException {
             String location = RemoteCopy.locationOf(key);
             if (location.isEmpty()) {
-                return read.from(own.send(), key);
+                return own.send().read(key, position, length, reader);
             }
             ObjectStore store = open(location);
             String there = RemoteCopy.withoutLocation(key);
             try {
-                return read.from(store, there);
+                return store.read(there, position, length, reader);
             } catch (IOException failure) {
                 if (!StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
                     throw failure;
                 }
                 requireMarker(store, there);
-                return read.from(store, there);
+                return store.read(there, position, length, reader);
             }
         }
 

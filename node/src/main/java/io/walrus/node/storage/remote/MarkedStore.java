@@ -2,6 +2,7 @@ package io.walrus.node.storage.remote;
 
 import io.walrus.internal.store.DirectoryStore;
 import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.RangeReader;
 import io.walrus.internal.store.StoreException;
 import io.walrus.node.storage.remote.StoreWatch.Access;
 import java.io.IOException;
@@ -38,17 +39,14 @@ final class MarkedStore implements ObjectStore {
     }
 
     private byte[] readMarker() throws IOException {
-        try {
-            return store.read(marker, 0, 1);
-        } catch (IOException failure) {
-            if (StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
-                throw new StoreException(
-                        StoreException.Kind.REFUSED,
-                        "the cluster's marker object %s is not there; check that every node reaches the same bucket, or mounts the same directory"
-                                .formatted(marker));
-            }
-            throw failure;
-        }
+        return store.find(marker, 1).orElseThrow(this::markerIsMissing);
+    }
+
+    private StoreException markerIsMissing() {
+        return new StoreException(
+                StoreException.Kind.REFUSED,
+                "the cluster's marker object %s is not there; check that every node reaches the same bucket, or mounts the same directory"
+                        .formatted(marker));
     }
 
     /** If the marker exists, this tests the right to write without changing anything. */
@@ -63,16 +61,9 @@ final class MarkedStore implements ObjectStore {
     }
 
     @Override
-    public byte[] read(String key, long position, int length) throws IOException {
-        return readMarked(() -> store.read(key, position, length));
-    }
-
-    @Override
-    public int read(String key, long position, int length, Receiver receiver) throws IOException {
-        return readMarked(() -> store.read(key, position, length, receiver));
-    }
-
-    private <T> T readMarked(StoreWatch.Request<T> request) throws IOException {
+    public <T> T read(String key, long position, int length, RangeReader<T> reader)
+            throws IOException {
+        StoreWatch.Request<T> request = () -> store.read(key, position, length, reader);
         try {
             return readOnce(request);
         } catch (IOException failure) {

@@ -1,6 +1,7 @@
 package io.walrus.node.storage.remote;
 
 import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.RangeReader;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Tiering;
 import java.io.IOException;
@@ -66,13 +67,9 @@ final class OwnedStore implements ObjectStore {
     }
 
     @Override
-    public byte[] read(String key, long position, int length) throws IOException {
-        return store.read(key, position, length);
-    }
-
-    @Override
-    public int read(String key, long position, int length, Receiver receiver) throws IOException {
-        return store.read(key, position, length, receiver);
+    public <T> T read(String key, long position, int length, RangeReader<T> reader)
+            throws IOException {
+        return store.read(key, position, length, reader);
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.internal.store.DirectoryStore;
 import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.RangeReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -83,9 +84,10 @@ final class ObjectStoreCheckTest {
         }
 
         @Override
-        public byte[] read(String key, long position, int length) throws IOException {
+        public <T> T read(String key, long position, int length, RangeReader<T> reader)
+                throws IOException {
             refuse("absent", store.list("").isEmpty());
-            return store.read(key, flaw.equals("range") ? 0 : position, length);
+            return store.read(key, flaw.equals("range") ? 0 : position, length, reader);
         }
 
         @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.internal.store.DirectoryStore;
 import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.RangeReader;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
@@ -367,11 +368,12 @@ final class TieredNodes implements AutoCloseable {
         }
 
         @Override
-        public byte[] read(String key, long position, int length) throws IOException {
+        public <T> T read(String key, long position, int length, RangeReader<T> reader)
+                throws IOException {
             if (!key.endsWith("/cluster")) {
                 before("read");
             }
-            return objects.read(key, position, length);
+            return objects.read(key, position, length, reader);
         }
 
         @Override

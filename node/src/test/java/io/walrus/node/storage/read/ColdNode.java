@@ -7,6 +7,7 @@ import io.walrus.client.TopicOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.internal.store.ObjectStore;
+import io.walrus.internal.store.RangeReader;
 import io.walrus.metadata.FoldCommand;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
@@ -23,6 +24,7 @@ import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.Command;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -211,12 +213,14 @@ final class ColdNode implements AutoCloseable {
     record Watched(ObjectStore store, AtomicInteger requests, Fault fault) implements ObjectStore {
 
         @Override
-        public byte[] read(String key, long position, int length) throws IOException {
+        public <T> T read(String key, long position, int length, RangeReader<T> reader)
+                throws IOException {
             if (key.endsWith(RemoteStore.markerOf("")) || CatalogKey.parse(key).isPresent()) {
-                return store.read(key, position, length);
+                return store.read(key, position, length, reader);
             }
             requests.incrementAndGet();
-            return fault.apply(store.read(key, position, length));
+            byte[] bytes = fault.apply(store.read(key, position, length));
+            return reader.read(new ByteArrayInputStream(bytes), bytes.length);
         }
 
         @Override
