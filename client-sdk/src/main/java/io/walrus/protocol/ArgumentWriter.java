@@ -1,6 +1,7 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.EncodedEntries;
 import java.util.List;
 
 /** Appends the arguments of a request, each behind one space. */
@@ -31,6 +32,6 @@ final class ArgumentWriter {
 
     void entries(List<Buffer> entries) {
         number(entries.size());
-        EntriesFormat.append(out.appendByte((byte) ' '), entries);
+        EncodedEntries.append(out.appendByte((byte) ' '), entries);
     }
 }

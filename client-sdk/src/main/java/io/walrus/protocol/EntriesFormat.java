@@ -1,7 +1,6 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.internal.wire.EncodedEntries;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -19,10 +18,6 @@ final class EntriesFormat {
     static final int LENGTH_BYTES = 4;
 
     private EntriesFormat() {}
-
-    static void append(Buffer out, List<Buffer> entries) {
-        EncodedEntries.append(out, entries);
-    }
 
     /**
      * The entries in {@code [start, end)} as slices, or null if they are not exactly {@code count}.

@@ -1,6 +1,7 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.EncodedEntries;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -45,12 +46,12 @@ public final class ReplyWriter {
             word(out, place.offset());
         } else if (reply instanceof Reply.Entries entries) {
             word(out.appendBytes(OK), entries.entries().size());
-            EntriesFormat.append(out.appendByte((byte) ' '), entries.entries());
+            EncodedEntries.append(out.appendByte((byte) ' '), entries.entries());
         } else if (reply instanceof Reply.Batch batch) {
             word(out.appendBytes(OK), batch.nextSegment());
             word(out, batch.nextOffset());
             word(out, batch.entries().size());
-            EntriesFormat.append(out.appendByte((byte) ' '), batch.entries());
+            EncodedEntries.append(out.appendByte((byte) ' '), batch.entries());
         } else if (reply instanceof Reply.Err err) {
             out.appendBytes(ERR).appendByte((byte) ' ').appendString(err.code().name());
             out.appendByte((byte) ' ').appendString(err.message());

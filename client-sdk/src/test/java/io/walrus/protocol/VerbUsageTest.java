@@ -3,6 +3,7 @@ package io.walrus.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.EncodedEntries;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -52,7 +53,7 @@ class VerbUsageTest {
 
     private static Buffer row(Buffer entry) {
         Buffer row = Buffer.buffer();
-        EntriesFormat.append(row, List.of(entry));
+        EncodedEntries.append(row, List.of(entry));
         return row;
     }
 }
