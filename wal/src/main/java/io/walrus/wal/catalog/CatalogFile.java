@@ -2,6 +2,7 @@ package io.walrus.wal.catalog;
 
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.disk.FullDisk;
 import io.walrus.wal.format.CatalogFormat;
 import io.walrus.wal.format.CatalogRecord;
@@ -112,9 +113,7 @@ final class CatalogFile implements Closeable {
     }
 
     static void deleteTemporary(Disk disk, Path dir) throws IOException {
-        if (disk.exists(temporaryIn(dir))) {
-            disk.delete(temporaryIn(dir));
-        }
+        DiskFiles.deleteIfExists(disk, temporaryIn(dir));
     }
 
     private static Path temporaryIn(Path dir) {

@@ -4,6 +4,7 @@ import io.walrus.wal.WalException;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.disk.MappedRegion;
 import io.walrus.wal.format.CursorSlotFormat;
 import io.walrus.wal.format.CursorSlotFormat.Copy;
@@ -81,9 +82,7 @@ public final class CursorStore implements Closeable {
 
     private static void create(Disk disk, Path dir) throws IOException {
         Path fresh = dir.resolve(LogLayout.fresh(LogLayout.CURSORS));
-        if (disk.exists(fresh)) {
-            disk.delete(fresh);
-        }
+        DiskFiles.deleteIfExists(disk, fresh);
         try (DiskFile file = disk.create(fresh)) {
             ByteBuffer bytes = ByteBuffer.allocate(FIRST_BYTES).order(ByteOrder.LITTLE_ENDIAN);
             writeHeader(bytes, FIRST_BYTES);
@@ -97,12 +96,9 @@ public final class CursorStore implements Closeable {
     private static CursorStore open(Disk disk, Path path) throws IOException {
         DiskFile file = disk.open(path);
         try {
-            ByteBuffer header =
-                    ByteBuffer.allocate(CursorSlotFormat.HEADER_BYTES)
-                            .order(ByteOrder.LITTLE_ENDIAN);
-            file.read(0, header);
+            ByteBuffer header = DiskFiles.readStart(file, CursorSlotFormat.HEADER_BYTES);
             long forcedBytes =
-                    CursorSlotFormat.forcedBytesIn(header.flip())
+                    CursorSlotFormat.forcedBytesIn(header)
                             .orElseThrow(
                                     () ->
                                             damaged(
@@ -128,11 +124,7 @@ public final class CursorStore implements Closeable {
             fill(file, size, forcedBytes, LOST);
             size = forcedBytes;
         }
-        for (long at = forcedBytes; at < size; at += FIRST_BYTES) {
-            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(FIRST_BYTES, size - at));
-            file.read(at, bytes);
-            file.write(at, bytes.rewind());
-        }
+        UnsyncedBytes.rewrite(file, forcedBytes, size);
         long whole = Math.max(FIRST_BYTES, size + 63 & ~63L);
         if (size < whole) {
             fill(file, size, whole, (byte) 0);

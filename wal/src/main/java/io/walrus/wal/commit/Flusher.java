@@ -134,6 +134,11 @@ public final class Flusher implements AckPolicy, EngineLoop.Body {
         }
     }
 
+    /** Like {@link #call}, for work that removes files and must not overlap with any sync. */
+    public void callExclusively(Syncer.Force work) {
+        call(() -> syncer.exclusively(work));
+    }
+
     /** Queues work for this thread without waiting for it. */
     public void soon(Work work) {
         tasks.add(new Task(work, null));

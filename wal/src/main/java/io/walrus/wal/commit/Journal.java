@@ -3,6 +3,7 @@ package io.walrus.wal.commit;
 import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.disk.FullDisk;
 import io.walrus.wal.file.FileFactory;
 import io.walrus.wal.format.JournalHeader;
@@ -141,9 +142,7 @@ public final class Journal {
 
     private void deleteTemporary() throws IOException {
         Path temporary = dir.resolve(TEMPORARY);
-        if (disk.exists(temporary)) {
-            disk.delete(temporary);
-        }
+        DiskFiles.deleteIfExists(disk, temporary);
     }
 
     int salt() {

@@ -5,13 +5,12 @@ import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.format.DirectoryFormat;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.health.DiskErrors;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -170,10 +169,7 @@ final class DirectoryLock {
 
     static int readVersion(Disk disk, Path path) throws IOException {
         try (DiskFile file = disk.openReadOnly(path)) {
-            ByteBuffer bytes =
-                    ByteBuffer.allocate(DirectoryFormat.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-            file.read(0, bytes);
-            return DirectoryFormat.versionIn(bytes.flip());
+            return DirectoryFormat.versionIn(DiskFiles.readStart(file, DirectoryFormat.BYTES));
         }
     }
 
@@ -246,9 +242,7 @@ final class DirectoryLock {
     private static void writeMark(Disk disk, Path dir, int version, long nowMillis)
             throws IOException {
         Path fresh = dir.resolve(LogLayout.fresh(LogLayout.FORMAT));
-        if (disk.exists(fresh)) {
-            disk.delete(fresh);
-        }
+        DiskFiles.deleteIfExists(disk, fresh);
         try (DiskFile file = disk.create(fresh)) {
             file.write(0, DirectoryFormat.bytesOf(version, nowMillis));
             file.force();

@@ -149,18 +149,14 @@ final class SharedLogCleaner {
         moveLiveRecords(oldest, logs.writable(log.isReserved()));
         engine.awaitAcks();
         engine.flusher()
-                .call(
-                        () ->
-                                engine.syncer()
-                                        .exclusively(
-                                                () -> {
-                                                    if (count < 0) {
-                                                        life.removeSharedLog(log);
-                                                    } else {
-                                                        life.shorten(
-                                                                stream, files[count].firstOffset());
-                                                    }
-                                                }));
+                .callExclusively(
+                        () -> {
+                            if (count < 0) {
+                                life.removeSharedLog(log);
+                            } else {
+                                life.shorten(stream, files[count].firstOffset());
+                            }
+                        });
         oldest.forEach(logs.files()::remove);
         logs.sizeReserve();
     }

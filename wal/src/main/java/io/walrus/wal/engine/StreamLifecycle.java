@@ -354,14 +354,7 @@ public final class StreamLifecycle {
         if (offset <= stream.startOffset()) {
             return;
         }
-        engine.whileOpen(
-                () ->
-                        engine.flusher()
-                                .call(
-                                        () ->
-                                                engine.syncer()
-                                                        .exclusively(
-                                                                () -> shorten(stream, offset))));
+        engine.whileOpen(() -> engine.flusher().callExclusively(() -> shorten(stream, offset)));
         engine.cleaner().nowIfShortOfSpace();
     }
 

@@ -2,6 +2,7 @@ package io.walrus.wal.file;
 
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.format.LogLayout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -109,9 +110,7 @@ public final class DirectFiles {
 
     private void deleteSpare(Slot slot) throws IOException {
         slot.hasSpare = false;
-        if (disk.exists(slot.spare)) {
-            disk.delete(slot.spare);
-        }
+        DiskFiles.deleteIfExists(disk, slot.spare);
     }
 
     /** Deletes the spare files. Every frame must be in its file, and no append may follow. */

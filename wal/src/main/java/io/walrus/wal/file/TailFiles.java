@@ -2,6 +2,7 @@ package io.walrus.wal.file;
 
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.format.TailHeader;
 import java.io.IOException;
@@ -98,9 +99,7 @@ public final class TailFiles {
 
     private void removeRefused(Path path, IOException refused) {
         try {
-            if (disk.exists(path)) {
-                disk.delete(path);
-            }
+            DiskFiles.deleteIfExists(disk, path);
         } catch (IOException alsoRefused) {
             refused.addSuppressed(alsoRefused);
         }

@@ -47,7 +47,8 @@ public final class UnsyncedBytes {
         }
     }
 
-    private static void rewrite(DiskFile file, long from, long to) throws IOException {
+    /** Rewrites a range of an open file, and fails if the disk has no space for that. */
+    public static void rewrite(DiskFile file, long from, long to) throws IOException {
         for (long at = from; at < to; ) {
             ByteBuffer chunk = LittleEndian.allocate((int) Math.min(CHUNK_BYTES, to - at));
             int read = file.read(at, chunk);

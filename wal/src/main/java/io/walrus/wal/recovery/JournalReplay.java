@@ -3,12 +3,11 @@ package io.walrus.wal.recovery;
 import io.walrus.wal.WalException;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.JournalHeader;
 import io.walrus.wal.format.JournalRecord;
-import io.walrus.wal.format.LittleEndian;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -70,11 +69,10 @@ final class JournalReplay {
                 disk.delete(path);
                 continue;
             }
-            ByteBuffer bytes = LittleEndian.allocate(JournalHeader.BYTES);
+            JournalHeader header;
             try (DiskFile file = disk.openReadOnly(path)) {
-                file.read(0, bytes);
+                header = JournalHeader.read(DiskFiles.readStart(file, JournalHeader.BYTES));
             }
-            JournalHeader header = JournalHeader.read(bytes.flip());
             if (header == null) {
                 throw new WalException(
                         WalException.Kind.DAMAGED,

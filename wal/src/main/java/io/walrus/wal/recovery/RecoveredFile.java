@@ -1,13 +1,13 @@
 package io.walrus.wal.recovery;
 
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FileHeader;
-import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.format.PreallocationMark;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A stream's file as opening finds it.
@@ -47,10 +47,20 @@ public record RecoveredFile(
         return new HeaderlessFile(opened, header.streamId()).headerByFirstFrame(file.seq()) != null;
     }
 
+    /**
+     * Returns whether a file now has its own valid header, which a running log may just have
+     * written.
+     */
+    public static boolean hasHeader(DiskFile file, long streamId, int seq) throws IOException {
+        return isHeaderOf(headerIn(file), streamId, seq);
+    }
+
     /** Returns null if the file has no valid header. */
-    public static FileHeader headerIn(DiskFile file) throws IOException {
-        ByteBuffer bytes = LittleEndian.allocate(FileHeader.BYTES);
-        file.read(0, bytes);
-        return FileHeader.read(bytes.flip(), 0);
+    static @Nullable FileHeader headerIn(DiskFile file) throws IOException {
+        return FileHeader.read(DiskFiles.readStart(file, FileHeader.BYTES), 0);
+    }
+
+    static boolean isHeaderOf(@Nullable FileHeader header, long streamId, int seq) {
+        return header != null && header.streamId() == streamId && header.seq() == seq;
     }
 }

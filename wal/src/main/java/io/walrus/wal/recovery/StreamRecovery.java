@@ -2,8 +2,10 @@ package io.walrus.wal.recovery;
 
 import io.walrus.wal.WalException;
 import io.walrus.wal.catalog.StreamRecord;
+import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.file.ChannelFileIo;
 import io.walrus.wal.file.FileFactory;
 import io.walrus.wal.file.FrameReader;
@@ -78,7 +80,8 @@ final class StreamRecovery {
         try {
             return run(found);
         } catch (IOException | RuntimeException | Error failed) {
-            letGo(found, failed);
+            // The chain does not have these files yet, so nothing else would close them.
+            found.forEach(one -> Closeables.allAfter(failed, one.file().bytes()));
             throw failed;
         }
     }
@@ -106,17 +109,6 @@ final class StreamRecovery {
                 found, highestSeq, endOffset, timestampMillis, stopped, lost, endsInGarbage, null);
     }
 
-    /** The chain does not have these files yet, so nothing else would close them. */
-    private static void letGo(List<RecoveredFile> found, Throwable because) {
-        for (RecoveredFile one : found) {
-            try {
-                one.file().bytes().close();
-            } catch (IOException alsoFailed) {
-                because.addSuppressed(alsoFailed);
-            }
-        }
-    }
-
     private List<Integer> seqs() throws IOException {
         List<Integer> seqs = new ArrayList<>();
         for (String name : disk.list(dir)) {
@@ -138,11 +130,10 @@ final class StreamRecovery {
 
     private RecoveredFile open(Path path, DiskFile file, int seq) throws IOException {
         int size = (int) file.size();
-        ByteBuffer bytes = LittleEndian.allocate(FileHeader.BYTES);
-        file.read(0, bytes);
-        FileHeader header = FileHeader.read(bytes.flip(), 0);
+        ByteBuffer bytes = DiskFiles.readStart(file, FileHeader.BYTES);
+        FileHeader header = FileHeader.read(bytes, 0);
         StreamFile streamFile = files.found(path, seq, size);
-        if (isOurs(header, seq)) {
+        if (RecoveredFile.isHeaderOf(header, record.id(), seq)) {
             FileHeader.Mark mark = FileHeader.Mark.read(bytes, 0);
             return new RecoveredFile(streamFile, header, mark, size, false, false, false);
         }
@@ -151,7 +142,7 @@ final class StreamRecovery {
                     streamFile, null, FileHeader.Mark.NONE, size, true, true, true);
         }
         FileHeader rebuilt = new HeaderlessFile(file, record.id()).headerByFirstFrame(seq);
-        if (rebuilt != null && isOurs(RecoveredFile.headerIn(file), seq)) {
+        if (rebuilt != null && RecoveredFile.hasHeader(file, record.id(), seq)) {
             // Another process is writing the file: it began it since the header was read.
             return open(path, file, seq);
         }
@@ -169,10 +160,6 @@ final class StreamRecovery {
                         && !new HeaderlessFile(file, record.id()).tellsOfDurable();
         return new RecoveredFile(
                 streamFile, rebuilt, FileHeader.Mark.NONE, size, true, false, unwritten);
-    }
-
-    private boolean isOurs(FileHeader header, int seq) {
-        return header != null && header.streamId() == record.id() && header.seq() == seq;
     }
 
     /**

@@ -2,9 +2,9 @@ package io.walrus.wal.recovery;
 
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.disk.FullDisk;
 import io.walrus.wal.format.FileHeader;
-import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.format.TailHeader;
 import java.io.IOException;
@@ -33,21 +33,13 @@ final class TailReplay {
         boolean removed = false;
         for (String name : disk.list(dir)) {
             Path path = dir.resolve(name);
-            replay(path, bytesOf(path));
+            replay(path, DiskFiles.readAll(disk, path));
             disk.delete(path);
             removed = true;
         }
         if (removed) {
             // They must not come back: what they hold may be cut off next, and others follow there.
             disk.syncDirectory(dir);
-        }
-    }
-
-    private ByteBuffer bytesOf(Path path) throws IOException {
-        try (DiskFile file = disk.openReadOnly(path)) {
-            ByteBuffer bytes = LittleEndian.allocate((int) file.size());
-            file.read(0, bytes);
-            return bytes.flip();
         }
     }
 

@@ -2,10 +2,9 @@ package io.walrus.wal.tool;
 
 import io.walrus.wal.catalog.CatalogScan;
 import io.walrus.wal.disk.Disk;
-import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.format.CatalogFormat;
 import io.walrus.wal.format.DirectoryFormat;
-import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.format.LogLayout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -40,7 +39,7 @@ final class DirectoryCheck {
                     "%s is not a log directory, because it has no %s%s"
                             .formatted(dir, LogLayout.FORMAT, logBelow()));
         }
-        ByteBuffer bytes = read(disk, format);
+        ByteBuffer bytes = DiskFiles.readAll(disk, format);
         int version = DirectoryFormat.versionIn(bytes);
         if (version < 0) {
             findings.damaged(format, 0, "both copies of the format marker are damaged");
@@ -77,7 +76,7 @@ final class DirectoryCheck {
             findings.damaged(file, 0, "the catalog is missing");
             return CatalogScan.of(CatalogFormat.bytesOf(new CatalogFormat.Header(1, 1, 0)));
         }
-        ByteBuffer bytes = read(disk, file);
+        ByteBuffer bytes = DiskFiles.readAll(disk, file);
         CatalogScan scan = CatalogScan.of(bytes);
         for (CatalogScan.Lost lost : scan.lost()) {
             findings.damaged(
@@ -116,13 +115,5 @@ final class DirectoryCheck {
             findings.note(file, tornAt, "the last record is torn or still being written");
         }
         return scan;
-    }
-
-    static ByteBuffer read(Disk disk, Path path) throws IOException {
-        try (DiskFile file = disk.openReadOnly(path)) {
-            ByteBuffer bytes = LittleEndian.allocate(Math.toIntExact(file.size()));
-            file.read(0, bytes);
-            return bytes.flip();
-        }
     }
 }

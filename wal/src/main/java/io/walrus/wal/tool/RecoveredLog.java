@@ -10,6 +10,7 @@ import io.walrus.wal.catalog.StreamRecord;
 import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.file.FileFactory;
 import io.walrus.wal.file.FileHandleCache;
 import io.walrus.wal.file.StreamFile;
@@ -99,7 +100,7 @@ final class RecoveredLog implements Closeable {
             throws IOException {
         boolean isShared = first.streams().keySet().stream().anyMatch(LogLayout::isSharedLog);
         return isShared
-                ? CatalogScan.of(DirectoryCheck.read(disk, dir.resolve(LogLayout.CATALOG)))
+                ? CatalogScan.of(DiskFiles.readAll(disk, dir.resolve(LogLayout.CATALOG)))
                 : first;
     }
 
@@ -121,8 +122,7 @@ final class RecoveredLog implements Closeable {
     /** A running log may write a new file's header between two of the recovery's reads. */
     boolean hasHeaderNow(StreamRecord stream, StreamFile file) throws IOException {
         try (DiskFile opened = overlay.openReadOnly(file.path())) {
-            FileHeader header = RecoveredFile.headerIn(opened);
-            return header != null && header.streamId() == stream.id() && header.seq() == file.seq();
+            return RecoveredFile.hasHeader(opened, stream.id(), file.seq());
         } catch (NoSuchFileException removed) {
             return false;
         }
@@ -162,7 +162,7 @@ final class RecoveredLog implements Closeable {
      */
     long startOffsetNow(StreamRecord stream) throws IOException {
         StreamRecord now =
-                CatalogScan.of(DirectoryCheck.read(disk, dir.resolve(LogLayout.CATALOG)))
+                CatalogScan.of(DiskFiles.readAll(disk, dir.resolve(LogLayout.CATALOG)))
                         .streams()
                         .get(stream.name());
         return now == null || now.id() != stream.id() ? Long.MAX_VALUE : now.startOffset();
