@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -247,26 +248,23 @@ public final class MemberAdmission {
     }
 
     private PortMessages.JoinReply step(String what, Supplier<CompletableFuture<Outcome>> step) {
-        begin();
-        step.get()
-                .whenCompleteAsync(
-                        (outcome, failure) -> {
-                            busy = false;
-                            boolean isDone = failure == null && outcome.isApplied();
-                            ended(what, isDone ? "" : textOf(outcome, failure));
-                        },
-                        executor);
-        return waiting(what + lastProblem);
+        return start(what, step, Outcome::isApplied);
     }
 
     private PortMessages.JoinReply change(String what, Supplier<CompletableFuture<Status>> change) {
-        begin();
-        voters.exclusively(change)
+        return start(what, () -> voters.exclusively(change), Status::isOk);
+    }
+
+    private <T> PortMessages.JoinReply start(
+            String what, Supplier<CompletableFuture<T>> work, Predicate<T> isSuccess) {
+        busy = true;
+        busySinceNanos = System.nanoTime();
+        work.get()
                 .whenCompleteAsync(
-                        (status, failure) -> {
+                        (result, failure) -> {
                             busy = false;
-                            boolean isDone = failure == null && status.isOk();
-                            ended(what, isDone ? "" : textOf(status, failure));
+                            boolean isDone = failure == null && isSuccess.test(result);
+                            ended(what, isDone ? "" : textOf(result, failure));
                         },
                         executor);
         return waiting(what + lastProblem);
@@ -286,11 +284,6 @@ public final class MemberAdmission {
             LOG.log(System.Logger.Level.WARNING, "{0}: {1}", what, problem);
         }
         lastProblem = now;
-    }
-
-    private void begin() {
-        busy = true;
-        busySinceNanos = System.nanoTime();
     }
 
     private static PortMessages.JoinReply waiting(String detail) {

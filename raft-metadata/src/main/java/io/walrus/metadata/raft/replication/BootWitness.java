@@ -59,10 +59,7 @@ public final class BootWitness {
      */
     public synchronized void replicated(
             String raftName, long term, long storedIndex, long committedIndex) {
-        published.view().nodes().values().stream()
-                .filter(node -> node.raftName().equals(raftName))
-                .findFirst()
-                .flatMap(node -> members.of(node.storeId()))
+        members.registeredAs(raftName)
                 .ifPresent(member -> advance(member, term, storedIndex, committedIndex));
     }
 

@@ -158,13 +158,18 @@ public final class KnownMembers {
 
     /** Where the member with that name can be called. */
     public String addressOf(String raftName) {
-        return published.view().nodes().values().stream()
-                .filter(node -> node.raftName().equals(raftName))
-                .findFirst()
-                .flatMap(node -> of(node.storeId()))
+        return registeredAs(raftName)
                 .or(() -> heardAs(raftName))
                 .map(Known::address)
                 .orElse(raftName);
+    }
+
+    /** Returns the member whose store the metadata lists under a Raft name. */
+    Optional<Known> registeredAs(String raftName) {
+        return published.view().nodes().values().stream()
+                .filter(node -> node.raftName().equals(raftName))
+                .findFirst()
+                .flatMap(node -> of(node.storeId()));
     }
 
     /** Addresses of all who are known here. */

@@ -12,6 +12,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Message;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -65,11 +66,7 @@ public final class PortRpcClient implements RpcClient {
         Message message = (Message) request;
         try {
             PortFrame answer =
-                    port.callMember(
-                                    SnapshotUri.raftName(endpoint),
-                                    message.getClass().getName(),
-                                    message.toByteArray(),
-                                    timeoutMillis)
+                    send(endpoint, message, timeoutMillis)
                             .get(timeoutMillis, TimeUnit.MILLISECONDS);
             return messageOf(answer);
         } catch (TimeoutException e) {
@@ -87,11 +84,7 @@ public final class PortRpcClient implements RpcClient {
             InvokeCallback callback,
             long timeoutMillis) {
         Message message = (Message) request;
-        port.callMember(
-                        SnapshotUri.raftName(endpoint),
-                        message.getClass().getName(),
-                        message.toByteArray(),
-                        timeoutMillis)
+        send(endpoint, message, timeoutMillis)
                 .whenComplete(
                         (answer, failure) ->
                                 callback.executor()
@@ -100,6 +93,14 @@ public final class PortRpcClient implements RpcClient {
                                                         complete(
                                                                 endpoint, message, callback, answer,
                                                                 failure)));
+    }
+
+    private CompletableFuture<PortFrame> send(Endpoint to, Message message, long timeoutMillis) {
+        return port.callMember(
+                SnapshotUri.raftName(to),
+                message.getClass().getName(),
+                message.toByteArray(),
+                timeoutMillis);
     }
 
     private void noteAppend(Endpoint endpoint, Message request, Message response) {
