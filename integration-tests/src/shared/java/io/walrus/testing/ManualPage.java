@@ -63,7 +63,8 @@ public record ManualPage(Path file) {
         return names.map(name -> "`" + name + "`").collect(joining(", "));
     }
 
-    private static String line(List<String> cells) {
+    /** Formats one row of a table. */
+    public static String line(List<String> cells) {
         return cells.stream()
                 .map(cell -> cell.replace("<", "&lt;").replace("|", "\\|"))
                 .collect(joining(" | ", "| ", " |\n"));

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClient;
 import io.walrus.node.junit.WalrusExtension;
+import io.walrus.testing.ManualPage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -38,7 +39,6 @@ import org.junit.platform.commons.support.ReflectionSupport;
 @Tag("slow")
 class VertxPageTest {
 
-    private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));
     private static final List<String> PAGES =
             List.of(
                     "develop/setup.md",
@@ -196,7 +196,7 @@ class VertxPageTest {
 
     private static List<String> blocksOf(String page) throws IOException {
         return JAVA_BLOCK
-                .matcher(Files.readString(ROOT.resolve(page)))
+                .matcher(ManualPage.at(page).text())
                 .results()
                 .map(block -> block.group(1))
                 .toList();

@@ -7,6 +7,7 @@ import io.walrus.bench.Samples;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.wire.NatsCluster;
 import io.walrus.bench.wire.Peers;
+import io.walrus.testing.ManualPage;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -203,7 +204,7 @@ public final class HeadlineBench {
                 cells.add(headline.ratios(samples, headline.firstPeer().system()).text("%.2f"));
                 cells.add(headline.verdict(samples));
                 builds.forEach(name -> cells.add(headline.ratios(samples, name).text("%.2f")));
-                table.append(Section.line(cells));
+                table.append(ManualPage.line(cells));
             }
         }
         return table.toString();

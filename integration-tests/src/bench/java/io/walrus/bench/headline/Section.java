@@ -2,6 +2,7 @@ package io.walrus.bench.headline;
 
 import io.walrus.bench.Build;
 import io.walrus.bench.Samples;
+import io.walrus.testing.ManualPage;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -46,7 +47,7 @@ enum Section {
                 peers.forEach(peer -> cells.add(headline.median(samples, peer)));
                 peers.forEach(
                         peer -> cells.add(headline.ratios(samples, peer.system()).text("%.2f")));
-                table.append(line(cells));
+                table.append(ManualPage.line(cells));
             }
         }
         return table.toString();
@@ -54,10 +55,6 @@ enum Section {
 
     /** Returns the start of a Markdown table in which numbers follow two columns of text. */
     static String heading(List<String> titles) {
-        return line(titles) + "|---|---|" + "---:|".repeat(titles.size() - 2) + "\n";
-    }
-
-    static String line(List<String> cells) {
-        return "| " + String.join(" | ", cells) + " |\n";
+        return ManualPage.line(titles) + "|---|---|" + "---:|".repeat(titles.size() - 2) + "\n";
     }
 }

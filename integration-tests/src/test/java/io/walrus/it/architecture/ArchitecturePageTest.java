@@ -2,6 +2,7 @@ package io.walrus.it.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.ManualPage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +52,7 @@ class ArchitecturePageTest {
     }
 
     private static List<String> namesIn(String heading, String regex) throws IOException {
-        String page = Files.readString(ROOT.resolve("node/docs/internals/architecture.md"));
+        String page = ManualPage.at("node/docs/internals/architecture.md").text();
         assertThat(page).contains(heading);
         int start = page.indexOf(heading);
         String section = page.substring(start, page.indexOf("\n#", start));

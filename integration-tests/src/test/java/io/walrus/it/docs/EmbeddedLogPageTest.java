@@ -3,6 +3,7 @@ package io.walrus.it.docs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.testing.ManualPage;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalOptions;
 import java.io.ByteArrayOutputStream;
@@ -24,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class EmbeddedLogPageTest {
 
-    private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));
     private static final Pattern JAVA_BLOCK = Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL);
 
     @Test
@@ -46,7 +46,7 @@ class EmbeddedLogPageTest {
     }
 
     private URLClassLoader compileInto(Path dir) throws IOException {
-        String page = Files.readString(ROOT.resolve("node/docs/develop/embedded-log.md"));
+        String page = ManualPage.at("node/docs/develop/embedded-log.md").text();
         List<MatchResult> blocks = JAVA_BLOCK.matcher(page).results().toList();
         assertThat(blocks).hasSize(1);
         Path source = Files.writeString(dir.resolve("EmbeddedLog.java"), blocks.get(0).group(1));

@@ -8,6 +8,7 @@ import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
 import io.walrus.node.security.access.NewToken;
 import io.walrus.protocol.Verb;
+import io.walrus.testing.ManualPage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,7 +44,7 @@ final class VerbAuditTest {
 
     @Test
     void recordedVerbsAreDocumented() throws IOException {
-        String page = Files.readString(Path.of("docs/secure/audit-log.md"));
+        String page = ManualPage.at("node/docs/secure/audit-log.md").text();
         assertThat(VerbAudit.RECORDED).allMatch(verb -> page.contains("`" + verb + "`"));
     }
 

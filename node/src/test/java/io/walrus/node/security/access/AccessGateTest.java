@@ -18,9 +18,8 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandParser;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import io.walrus.testing.ManualPage;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -168,7 +167,7 @@ final class AccessGateTest {
 
     @Test
     void manualListsEveryVerbThatNeedsARight() throws IOException {
-        String page = Files.readString(Path.of("docs/reference/permissions.md"));
+        String page = ManualPage.at("node/docs/reference/permissions.md").text();
         assertThat(Verb.values())
                 .filteredOn(
                         verb ->

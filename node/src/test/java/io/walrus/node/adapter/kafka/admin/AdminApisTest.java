@@ -12,8 +12,7 @@ import io.walrus.client.TopicOptions;
 import io.walrus.node.adapter.kafka.KafkaCluster;
 import io.walrus.node.operation.topic.EndedGuarantee;
 import io.walrus.protocol.Retention;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.walrus.testing.ManualPage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -456,10 +455,7 @@ class AdminApisTest {
 
     @Test
     void manualListsTheApisThatAreServed() throws Exception {
-        Path page =
-                Path.of(
-                        System.getProperty("walrus.root", ".."),
-                        "node/docs/kafka/kafka-reference.md");
+        String page = ManualPage.at("node/docs/kafka/kafka-reference.md").text();
         var offered =
                 CLUSTER.connect(1)
                         .call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class);
@@ -474,7 +470,7 @@ class AdminApisTest {
                                     min == api.maxVersion() ? min : min + "–" + api.maxVersion()));
         }
 
-        assertThat(Files.readAllLines(page))
+        assertThat(page.lines().toList())
                 .filteredOn(line -> line.matches("\\| \\w+ \\| [0-9–]+ \\|"))
                 .containsExactlyInAnyOrderElementsOf(rows);
     }
