@@ -23,23 +23,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class AotCacheTest {
 
-    /** A command prints its arguments and runs until its input ends. Training writes its own. */
-    private static final String JAVA =
-            """
-            case " $* " in *" -jar "*) echo "$@"; exec cat ;; esac
-            for word; do
-              case $word in -XX:AOTCache=*|-XX:ArchiveClassesAtExit=*) echo "$@" >"${word#*=}" ;; esac
-            done
-            """;
-
     @TempDir Path dir;
 
     @BeforeEach
     void install() throws IOException {
-        Files.createDirectory(dir.resolve("bin"));
         Files.createDirectory(dir.resolve("walrus"));
-        writeCommand("java", JAVA);
-        writeCommand("sleep", "");
+        StubJdk.writeJava(dir.resolve("bin"));
+        StubJdk.writeCommand(dir.resolve("bin"), "sleep", "");
         setVersion("25.0.2");
     }
 
@@ -83,12 +73,8 @@ class AotCacheTest {
 
     /** Runs the command until there is an archive. */
     private String javaArguments(String command, String options) throws IOException {
-        var builder =
-                new ProcessBuilder(WalrusJar.path().resolveSibling("walrus").toString(), command);
-        builder.environment().keySet().removeIf(name -> name.endsWith("_OPTIONS"));
+        ProcessBuilder builder = StubJdk.launcher(dir, dir, command);
         builder.environment().put("JDK_JAVA_OPTIONS", options);
-        builder.environment().put("JAVA_HOME", dir.toString());
-        builder.environment().put("XDG_CACHE_HOME", dir.toString());
         builder.environment().put("PATH", dir.resolve("bin") + ":" + System.getenv("PATH"));
         Process process = builder.redirectErrorStream(true).start();
         try (var output = process.inputReader()) {
@@ -115,10 +101,5 @@ class AotCacheTest {
 
     private void setVersion(String version) throws IOException {
         Files.writeString(dir.resolve("release"), "JAVA_VERSION=\"" + version + "\"\n");
-    }
-
-    private void writeCommand(String name, String script) throws IOException {
-        Path file = Files.writeString(dir.resolve("bin").resolve(name), "#!/bin/sh\n" + script);
-        assertThat(file.toFile().setExecutable(true)).isTrue();
     }
 }

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -103,7 +102,7 @@ class LauncherTest {
         Path script =
                 Files.copy(WalrusJar.path().resolveSibling("walrus"), installed.resolve("walrus"));
         Path jar = Files.createFile(installed.resolve("walrus.jar"));
-        writeJavaStub(installed);
+        StubJdk.writeJava(installed);
         var builder = new ProcessBuilder(BUSYBOX.toString(), "sh", script.toString(), "--version");
         builder.environment().clear();
         builder.environment()
@@ -171,23 +170,16 @@ class LauncherTest {
 
     private static String javaArguments(Path javaHome, String line, Map<String, String> environment)
             throws IOException {
-        Path java = Files.createDirectories(javaHome.resolve("bin")).resolve("java");
-        Files.writeString(java, "#!/bin/sh\necho \"$@\"\n");
-        Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
-        var command = new ArrayList<>(List.of(line.split(" ")));
-        command.add(0, WalrusJar.path().resolveSibling("walrus").toString());
-        var builder = new ProcessBuilder(command);
-        builder.environment().keySet().removeIf(name -> name.endsWith("_OPTIONS"));
-        builder.environment().putAll(environment);
-        builder.environment().put("JAVA_HOME", javaHome.toString());
+        StubJdk.writeJava(javaHome.resolve("bin"));
         // No directory can be created here, so no archive is written in the background.
-        builder.environment().put("XDG_CACHE_HOME", "/dev/null");
+        ProcessBuilder builder = StubJdk.launcher(javaHome, Path.of("/dev/null"), line);
+        builder.environment().putAll(environment);
         return WalrusJar.await(builder.start(), new byte[0]).out().strip();
     }
 
     @Test
     void leftoversOfAnInterruptedArchiveAreRemoved(@TempDir Path home) throws IOException {
-        writeJavaStub(Files.createDirectory(home.resolve("bin")));
+        StubJdk.writeJava(home.resolve("bin"));
         jdk = home;
         walrus("--version");
         awaitOneArchive();
@@ -203,18 +195,6 @@ class LauncherTest {
         Awaitility.await()
                 .atMost(Duration.ofSeconds(60))
                 .until(() -> Set.copyOf(cached()).equals(Set.of(name(archive), "3.jsa")));
-    }
-
-    /** Where only the script is under test, the JVM just has to leave an archive behind. */
-    private static void writeJavaStub(Path dir) throws IOException {
-        Path java =
-                Files.writeString(
-                        dir.resolve("java"),
-                        """
-                #!/bin/sh
-                for word; do case $word in -XX:ArchiveClassesAtExit=*) : >"${word#*=}" ;; esac; done
-                """);
-        Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
     }
 
     private void leave(String name, Duration ago) throws IOException {
