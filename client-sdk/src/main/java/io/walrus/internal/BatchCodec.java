@@ -17,6 +17,12 @@ public enum BatchCodec {
     LZ4(3, "at.yawk.lz4:lz4-java"),
     ZSTD(4, ZstdLibrary.ARTIFACT);
 
+    /**
+     * The factor by which a rewrite or a backup may enlarge entries before it tries a more costly
+     * form of compression.
+     */
+    public static final double GROWTH_MAX = 4.0 / 3;
+
     private static final BatchCodec[] BY_ID = values();
 
     private final int id;

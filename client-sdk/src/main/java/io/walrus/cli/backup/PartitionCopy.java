@@ -1,5 +1,7 @@
 package io.walrus.cli.backup;
 
+import static io.walrus.internal.BatchCodec.GROWTH_MAX;
+
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.backup.BackupManifest.Part;
 import io.walrus.cli.backup.BackupManifest.Segment;
@@ -41,9 +43,6 @@ final class PartitionCopy {
 
     /** The number of blocks at the end of a segment that a run has the nodes read again. */
     private static final int COMPARED_BLOCKS = 4;
-
-    /** The factor by which entries may exceed their size in the cluster. */
-    private static final double GROWTH_MAX = 4.0 / 3;
 
     /** The size of fewer bytes is not worth a request. */
     static final int MEASURED_BYTES_MIN = 16 << 10;

@@ -1,5 +1,7 @@
 package io.walrus.node.storage.packed;
 
+import static io.walrus.internal.BatchCodec.GROWTH_MAX;
+
 import io.walrus.internal.BatchCodec;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.engine.SegmentStateException;
@@ -20,9 +22,9 @@ import java.util.zip.CRC32C;
  * deletes what was not finished. The same calls always give the same blocks.
  *
  * <p>The output must not take much more room than the input. Entries that would exceed {@link
- * #GROWTH_MAX} are therefore compressed even if compression is off. If that is not enough, those
- * with one append time share a large block, because their producer may have compressed them
- * together.
+ * io.walrus.internal.BatchCodec#GROWTH_MAX} are therefore compressed even if compression is off. If
+ * that is not enough, those with one append time share a large block, because their producer may
+ * have compressed them together.
  *
  * <p>The methods block, and belong on a storage worker. After any failure, call {@link #abort}. A
  * deletion of the segment or its topic aborts the writer too. The lock keeps such a deletion apart
@@ -87,9 +89,6 @@ public final class PackedWriter {
             store.closed(segment, writer);
         }
     }
-
-    /** The factor by which entries may grow before the writer tries a more costly form. */
-    private static final double GROWTH_MAX = 4.0 / 3;
 
     /** The memory of a block whose entries were all appended together. */
     private static final int BATCH_BYTES_MAX = 4 << 20;
