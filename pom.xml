@@ -128,6 +128,8 @@
       outgrowing the initial metaspace, causes full collections.
     -->
     <surefire.spaces>-XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m</surefire.spaces>
+    <!-- .ci/run turns on huge pages where the system offers them. -->
+    <surefire.pages />
     <!-- Every seed, bit and interleaving of the proofs: the profile "thorough". -->
     <walrus.thorough>false</walrus.thorough>
     <!-- .ci/run adds the tests tagged "slow". Each of the other tags has a step in .ci/deep. -->
@@ -535,7 +537,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${maven-surefire.version}</version>
           <configuration>
-            <argLine>${surefire.jvm} ${surefire.spaces} ${walrus.compiler}</argLine>
+            <argLine>${surefire.jvm} ${surefire.spaces} ${surefire.pages} ${walrus.compiler}</argLine>
             <!--
               Tests that wait run beside tests that use every core. What a test leaves open is counted in its own process.
             -->
