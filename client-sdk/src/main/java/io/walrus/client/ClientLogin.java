@@ -1,5 +1,7 @@
 package io.walrus.client;
 
+import io.walrus.internal.wire.ErrorToken;
+
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -54,8 +56,7 @@ final class ClientLogin {
 
     /** Returns whether a failure is a refused login that is still considered transient. */
     static boolean isInterruption(Throwable failure) {
-        return WalrusClientException.hasCode(failure, ErrorCode.UNAUTHORIZED)
-                && String.valueOf(failure.getMessage()).contains(INTERRUPTED);
+        return ErrorToken.LOGIN_INTERRUPTED.isIn(WalrusClientException.refusalText(failure, ErrorCode.UNAUTHORIZED));
     }
 
     /** Returns the token for a new connection, which is empty if the client has none. */
@@ -144,7 +145,7 @@ final class ClientLogin {
                             + refusal.message());
         }
         return nanoClock.getAsLong() - interruptedNanos < RetryPolicy.REPEAT_NANOS
-                ? new Reply.Err(refusal.code(), refusal.message() + INTERRUPTED)
+                ? new Reply.Err(refusal.code(), ErrorToken.LOGIN_INTERRUPTED.mark(refusal.message() + INTERRUPTED))
                 : refusal;
     }
 }

@@ -1,5 +1,9 @@
 package io.walrus.client;
 
+import io.walrus.protocol.ErrorCode;
+
+import io.walrus.internal.wire.ErrorToken;
+
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 
@@ -43,6 +47,6 @@ public final class OffsetConflictException extends WalrusClientException {
     }
 
     boolean hasTopicGrown() {
-        return RecordCommand.AppendIfUnchanged.reportsGrowth(String.valueOf(getMessage()));
+        return ErrorToken.GROWN.isIn(refusalText(this, ErrorCode.WRONG_OFFSET));
     }
 }

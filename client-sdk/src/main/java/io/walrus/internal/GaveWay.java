@@ -1,5 +1,7 @@
 package io.walrus.internal;
 
+import io.walrus.internal.wire.ErrorToken;
+
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 
@@ -8,17 +10,13 @@ import io.walrus.protocol.Reply;
  */
 public final class GaveWay {
 
-    /**
-     * Clients recognize the error by these words, since released ones retry only the codes that
-     * they know.
-     */
-    public static final String SUFFIX = " (gave way to later requests)";
+    
 
     private GaveWay() {}
 
     public static boolean is(Reply reply) {
         return reply instanceof Reply.Err err
                 && err.code() == ErrorCode.NO_LEADER
-                && err.message().endsWith(SUFFIX);
+                && ErrorToken.GAVE_WAY.isIn(err.message());
     }
 }

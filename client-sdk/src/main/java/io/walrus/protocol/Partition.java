@@ -1,5 +1,7 @@
 package io.walrus.protocol;
 
+import io.walrus.internal.wire.ErrorToken;
+
 import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -44,7 +46,7 @@ public record Partition(String topic, int index) {
 
     private static final char SEPARATOR = '@';
 
-    private static final Pattern REFUSAL = Pattern.compile("PARTITIONED (\\d{1,5}):");
+    
 
     public Partition {
         if (index < 0 || index >= COUNT_MAX) {
@@ -69,23 +71,21 @@ public record Partition(String topic, int index) {
     public static Reply.Err refusal(Verb verb, String topic, int count) {
         return new Reply.Err(
                 ErrorCode.BAD_REQUEST,
-                "PARTITIONED %s: %s serves one partition, but topic %s has %s; name one of %s to %s, or use a client that supports partitions"
+                ErrorToken.PARTITIONED.mark(count, "%s serves one partition, but topic %s has %s; name one of %s to %s, or use a client that supports partitions"
                         .formatted(
-                                count,
                                 verb,
                                 topic,
                                 count,
                                 new Partition(topic, 0).name(),
-                                new Partition(topic, count - 1).name()));
+                                new Partition(topic, count - 1).name())));
     }
 
     /**
      * Returns the number of partitions that a {@link #refusal} reports, or empty for other errors.
      */
     public static OptionalInt countInRefusal(ErrorCode code, String message) {
-        Matcher refusal = REFUSAL.matcher(message);
-        return code == ErrorCode.BAD_REQUEST && refusal.lookingAt()
-                ? OptionalInt.of(Integer.parseInt(refusal.group(1)))
+        long count = ErrorToken.PARTITIONED.numberIn(message).orElse(0);
+return code == ErrorCode.BAD_REQUEST && count > 0 && count <= COUNT_MAX ? OptionalInt.of((int) count)
                 : OptionalInt.empty();
     }
 

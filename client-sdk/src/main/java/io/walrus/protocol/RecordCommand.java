@@ -1,5 +1,7 @@
 package io.walrus.protocol;
 
+import io.walrus.internal.wire.ErrorToken;
+
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
 import java.util.Map;
@@ -75,7 +77,7 @@ public sealed interface RecordCommand extends Command.OnRecords {
             List<Buffer> entries)
             implements RecordCommand, Conditional {
 
-        private static final Pattern END = Pattern.compile("END ([0-9]{1,18}): ");
+        
 
         public AppendIf {
             entries = new Append(topic, segment, producer, sequence, entries).entries();
@@ -87,15 +89,13 @@ public sealed interface RecordCommand extends Command.OnRecords {
 
         /** Returns the message of {@code WRONG_OFFSET}. */
         public static String refusal(String partition, long expectedOffset, long end) {
-            return "END %s: expected %s to end at offset %s, but it ends at %s; nothing was stored, check the latest entries before you try again"
-                    .formatted(end, partition, expectedOffset, end);
+            return ErrorToken.END.mark(end, "expected %s to end at offset %s, but it ends at %s; nothing was stored, check the latest entries before you try again"
+                    .formatted(partition, expectedOffset, end));
         }
 
         /** Returns the end that a {@link #refusal} reports, or empty for other errors. */
         public static OptionalLong endIn(Reply.Err err) {
-            Matcher end = END.matcher(err.message());
-            return err.code() == ErrorCode.WRONG_OFFSET && end.lookingAt()
-                    ? OptionalLong.of(Long.parseLong(end.group(1)))
+            return err.code() == ErrorCode.WRONG_OFFSET ? ErrorToken.END.numberIn(err.message())
                     : OptionalLong.empty();
         }
 
@@ -124,7 +124,7 @@ public sealed interface RecordCommand extends Command.OnRecords {
             List<Buffer> entries)
             implements Conditional {
 
-        private static final String GROWN = ": GROWN: ";
+        
 
         public AppendIfUnchanged {
             entries =
@@ -148,22 +148,16 @@ public sealed interface RecordCommand extends Command.OnRecords {
             String why;
             if (grownTo > 0) {
                 why =
-                        GROWN
-                                + "the topic now has %s partitions, so the key may have left %s"
-                                        .formatted(grownTo, partition);
+                        ErrorToken.GROWN.mark("the topic now has %s partitions, so the key may have left %s"
+                                        .formatted(grownTo, partition));
             } else if (expectedOffset > end) {
-                why = ": offset %s is beyond the end of %s".formatted(expectedOffset, partition);
+                why = "offset %s is beyond the end of %s".formatted(expectedOffset, partition);
             } else {
                 why =
-                        ": the key has changed in %s since offset %s, or that offset is too old to check"
+                        "the key has changed in %s since offset %s, or that offset is too old to check"
                                 .formatted(partition, expectedOffset);
             }
-            return "END " + end + why + "; nothing was stored, read the key again before you retry";
-        }
-
-        /** Returns whether a {@link #refusal} says that the topic has gained partitions. */
-        public static boolean reportsGrowth(String message) {
-            return message.contains(GROWN);
+            return ErrorToken.END.mark(end, why + "; nothing was stored, read the key again before you retry");
         }
 
         @Override

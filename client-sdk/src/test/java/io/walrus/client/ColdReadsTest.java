@@ -1,5 +1,7 @@
 package io.walrus.client;
 
+import io.walrus.internal.wire.ErrorToken;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.AsyncResult;
@@ -24,7 +26,7 @@ import org.junit.jupiter.api.Test;
 final class ColdReadsTest implements ColdReads.Owner {
 
     private static final Reply GAVE_WAY =
-            new Reply.Err(ErrorCode.NO_LEADER, "cold" + GaveWay.SUFFIX);
+            new Reply.Err(ErrorCode.NO_LEADER, ErrorToken.GAVE_WAY.mark("cold"));
     private static final Reply FIRST = new Reply.OkPayload(Buffer.buffer("first"));
     private static final Reply SECOND = new Reply.OkPayload(Buffer.buffer("second"));
     private static final Command GET = new Command.Get("orders");

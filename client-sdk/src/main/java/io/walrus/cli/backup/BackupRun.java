@@ -103,8 +103,8 @@ final class BackupRun {
                 });
         // A user who may not read the policy should not find out after hours of copying.
         new PolicyCopy(calls).read(catalog, false);
-        directory.chooseFormat(BackupCalls.allowsCompression(catalog));
-        if (BackupCalls.allowsCompression(catalog)) {
+        directory.chooseFormat(BackupCalls.hasLevel(catalog, BackupCalls.SAFEGUARDS_LEVEL));
+        if (BackupCalls.hasLevel(catalog, BackupCalls.SAFEGUARDS_LEVEL)) {
             source.useExtendedSnapshots();
         }
         var check = new BackupCheck(directory, streams);

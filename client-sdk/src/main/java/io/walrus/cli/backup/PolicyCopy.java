@@ -61,8 +61,7 @@ final class PolicyCopy {
      * quota that the cluster already has is newer than the snapshot, so it stays.
      */
     String restore(Policy policy, JsonObject catalog) {
-        // Compression is allowed from level 10 on.
-        if (!BackupCalls.allowsCompression(catalog)) {
+        if (!BackupCalls.hasLevel(catalog, BackupCalls.SAFEGUARDS_LEVEL)) {
             throw refused(
                     "they require feature level 10; upgrade all nodes, and run 'walrus cluster upgrade'");
         }

@@ -1,5 +1,7 @@
 package io.walrus.cli.backup;
 
+import io.walrus.internal.wire.ErrorToken;
+
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -74,7 +76,7 @@ final class RestoreRun {
     private final Object largeLoads = new Object();
 
     private String restoreId = "";
-    private boolean allowsCompression;
+    private boolean hasSafeguards;
     private boolean allowsBoundaries;
 
     RestoreRun(
@@ -109,8 +111,8 @@ final class RestoreRun {
                             .formatted(snapshot.number(), lacking.first()));
         }
         restoreId = idOf(snapshot, skipsPolicy, catalog);
-        allowsCompression = BackupCalls.allowsCompression(catalog);
-        allowsBoundaries = catalog.getBoolean("boundaries", false);
+        hasSafeguards = BackupCalls.hasLevel(catalog, BackupCalls.SAFEGUARDS_LEVEL);
+        allowsBoundaries = BackupCalls.hasLevel(catalog, BackupCalls.OWNERSHIP_LEVEL);
         checkTarget(catalog);
         BackupManifest selected = topics.select(snapshot);
         if (!skipsSpaceCheck) {
@@ -175,7 +177,7 @@ final class RestoreRun {
         Reply reply =
                 calls.ask(
                         step("check", beginning(snapshot, catalog)), Set.of(ErrorCode.BAD_REQUEST));
-        if (reply instanceof Reply.Err err && !err.message().contains("the step must be")) {
+        if (reply instanceof Reply.Err err && !ErrorToken.isReleasedUnknownStep(err.message())) {
             throw ServerConnection.refused(err);
         }
         return new PolicyCopy(calls).restore(snapshot.policy().orElseThrow(), catalog);
@@ -424,7 +426,7 @@ final class RestoreRun {
     }
 
     private boolean compresses(Part part, Segment segment) {
-        if (!allowsCompression) {
+        if (!hasSafeguards) {
             return segment.isCompacted();
         }
         if (segment.wasCompressed().orElse(false)) {
@@ -550,9 +552,8 @@ final class RestoreRun {
         for (int at = 0; at < selected.size(); at++) {
             byOldId.put(selected.get(at).id(), renamed.get(at));
         }
-        // Compression is allowed from level 10 on.
         new KafkaOffsetsRestore(calls, limit, store, streams, byOldId)
-                .run(snapshot, allowsCompression);
+                .run(snapshot, hasSafeguards);
     }
 
     /** A repeated request is refused if the first one succeeded, so the cluster's state decides. */

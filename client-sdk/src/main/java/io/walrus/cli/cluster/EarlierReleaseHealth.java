@@ -1,5 +1,7 @@
 package io.walrus.cli.cluster;
 
+import io.walrus.internal.wire.ErrorToken;
+
 import io.vertx.core.json.JsonArray;
 import io.walrus.cli.cluster.ClusterHealth.NodeAnswer;
 import io.walrus.cli.connection.ServerConnection;
@@ -61,7 +63,7 @@ final class EarlierReleaseHealth {
                             replicas.tooFew(),
                             "Some segments have too few replicas. Stop no other node until they are copied."));
         }
-        if (cluster.clusterWarnings().stream().anyMatch(text -> text.startsWith("a restore "))) {
+        if (cluster.clusterWarnings().stream().anyMatch(ErrorToken::isReleasedRestoreWarning)) {
             health.add(
                     HealthCode.RESTORE_UNFINISHED,
                     0,
@@ -117,15 +119,16 @@ final class EarlierReleaseHealth {
     }
 
     private void checkNode(NodeAnswer node) {
-        for (String stall : describe(node.view().stalled())) {
-            String message =
-                    "On node %d, %s. The node's log has the cause.".formatted(node.id(), stall);
-            if (stall.startsWith("the seal") || stall.startsWith("the rollover")) {
-                add(HealthCode.SEAL_STALLED, node.id(), message);
-            } else {
-                add(HealthCode.COPY_STALLED, node.id(), message);
-            }
-        }
+        MetricsReport.Stalled stalled = node.view().stalled();
+for (MetricsReport.Stall stall : stalled.longest()) {
+boolean isSeal = List.of("seal", "rollover").contains(stall.operation());
+addStall(isSeal ? HealthCode.SEAL_STALLED : HealthCode.COPY_STALLED, node.id(), "the %s of segment %d of %s has made no progress for %d s (%s)".formatted(stall.operation(), stall.segment(), stall.topic(), stall.millis() / 1_000, stall.cause()));
+}
+int more = stalled.count() - stalled.longest().size();
+if (more > 0) {
+String subject = more == 1 ? "1 more segment is" : more + " more segments are";
+addStall(HealthCode.COPY_STALLED, node.id(), subject + " stalled");
+}
         if (node.view().host().diskFull().orElse(false)) {
             add(
                     HealthCode.DISK_FULL,
@@ -135,24 +138,8 @@ final class EarlierReleaseHealth {
         }
     }
 
-    private static List<String> describe(MetricsReport.Stalled stalled) {
-        List<String> stalls = new ArrayList<>();
-        for (MetricsReport.Stall stall : stalled.longest()) {
-            stalls.add(
-                    "the %s of segment %d of %s has made no progress for %d s (%s)"
-                            .formatted(
-                                    stall.operation(),
-                                    stall.segment(),
-                                    stall.topic(),
-                                    stall.millis() / 1_000,
-                                    stall.cause()));
-        }
-        int more = stalled.count() - stalls.size();
-        if (more > 0) {
-            stalls.add(
-                    more + (more == 1 ? " more segment is stalled" : " more segments are stalled"));
-        }
-        return stalls;
+    private void addStall(HealthCode code, int node, String stall) {
+add(code, node, "On node %d, %s. The node's log has the cause.".formatted(node, stall));
     }
 
     private void add(HealthCode code, int node, String message) {

@@ -83,7 +83,7 @@ final class HealthWait {
                 health = Optional.of(check.get());
                 obstacle = examine(health.get(), hasSettled);
             } catch (CliFailure failure) {
-                if (!isTemporary(failure)) {
+                if (!failure.isTemporary()) {
                     throw failure;
                 }
                 streak = null;
@@ -148,12 +148,7 @@ final class HealthWait {
         return Optional.empty();
     }
 
-    private static boolean isTemporary(CliFailure failure) {
-        String message = String.valueOf(failure.getMessage());
-        return failure.exitCode() == ExitCode.UNREACHABLE
-                || Stream.of(ErrorCode.values())
-                        .anyMatch(code -> code.mayRetry() && message.startsWith("ERR " + code));
-    }
+    
 
     /** No wait can make a cluster redundant that is not set up to be. */
     private static String conclusion(MetricsReport cluster) {

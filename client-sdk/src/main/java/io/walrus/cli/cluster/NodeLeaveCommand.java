@@ -1,5 +1,9 @@
 package io.walrus.cli.cluster;
 
+import java.util.OptionalLong;
+
+import io.walrus.internal.wire.ErrorToken;
+
 import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
@@ -22,9 +26,7 @@ import picocli.CommandLine.Option;
         })
 public final class NodeLeaveCommand extends ServerCommand implements Runnable {
 
-    /** The node's refusal while it copies; a reason in brackets means that a copy failed. */
-    private static final Pattern COPYING =
-            Pattern.compile("still has to copy (\\d+) segments to others( \\()?");
+    
 
     /** For each segment; the next try resumes its copy. */
     private static final int FAILURES_MAX = 5;
@@ -46,19 +48,20 @@ public final class NodeLeaveCommand extends ServerCommand implements Runnable {
                 root(),
                 "permanently removes the node from its cluster and stops it"
                         + (force ? ", even if that loses entries" : ""));
-        String left = "";
+        long left = -1;
         int failures = 0;
         while (connection.ask(new Command.Leave(force)) instanceof Reply.Err err) {
-            Matcher copying = COPYING.matcher(err.message());
-            if (!copying.find()) {
+            OptionalLong failed = ErrorToken.COPY_FAILED.numberIn(err.message());
+OptionalLong segments = failed.isPresent() ? failed : ErrorToken.SEGMENTS_LEFT.numberIn(err.message());
+if (segments.isEmpty()) {
                 throw ServerConnection.refused(err);
             }
-            if (!copying.group(1).equals(left)) {
-                left = copying.group(1);
+            if (segments.getAsLong() != left) {
+                left = segments.getAsLong();
                 failures = 0;
                 root().note("segments left to copy: " + left);
             }
-            if (copying.group(2) != null && ++failures == FAILURES_MAX) {
+            if (failed.isPresent() && ++failures == FAILURES_MAX) {
                 throw ServerConnection.refused(err);
             }
             connection.pause(PAUSE_MILLIS);

@@ -188,8 +188,7 @@ public final class ServerConnection implements AutoCloseable {
 
     public static CliFailure refused(Reply.Err err) {
         return new CliFailure(
-                ExitCode.REFUSED,
-                "ERR " + err.code() + " " + FailureWording.withoutRequest(err.message()));
+                err.code(), "ERR " + err.code() + " " + FailureWording.withoutRequest(err.message()));
     }
 
     public static <T> T await(Future<T> future) {

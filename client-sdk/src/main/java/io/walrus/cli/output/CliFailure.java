@@ -1,5 +1,7 @@
 package io.walrus.cli.output;
 
+import io.walrus.protocol.ErrorCode;
+
 import io.walrus.client.WalrusClientException;
 import java.io.IOException;
 
@@ -11,15 +13,25 @@ public final class CliFailure extends RuntimeException {
     /** As Linux and macOS call it. */
     private static final String BROKEN_PIPE = "Broken pipe";
 
-    private static final String READER_GONE =
-            "cannot write to standard output: the pipe was closed";
+    private static final CliFailure READER_GONE = new CliFailure(ExitCode.REFUSED, "cannot write to standard output: the pipe was closed");
 
-    private final int exitCode;
+private final int exitCode;
+private final boolean isTemporary;
 
-    public CliFailure(int exitCode, String message) {
-        super(FailureWording.inCommands(message), null, false, false);
-        this.exitCode = exitCode;
-    }
+public CliFailure(int exitCode, String message) {
+this(exitCode, exitCode == ExitCode.UNREACHABLE, message);
+}
+
+/** A node has refused a request with this code. */
+public CliFailure(ErrorCode code, String message) {
+this(ExitCode.REFUSED, code.mayRetry(), message);
+}
+
+private CliFailure(int exitCode, boolean isTemporary, String message) {
+super(FailureWording.inCommands(message), null, false, false);
+this.exitCode = exitCode;
+this.isTemporary = isTemporary;
+}
 
     public static CliFailure of(WalrusClientException failure) {
         return of("", failure);
@@ -28,7 +40,7 @@ public final class CliFailure extends RuntimeException {
     public static CliFailure of(String before, WalrusClientException failure) {
         String error = FailureWording.withoutRequest(String.valueOf(failure.protocolMessage()));
         return switch (failure.kind()) {
-            case REFUSED -> new CliFailure(ExitCode.REFUSED, before + "ERR " + error);
+            case REFUSED -> new CliFailure(failure.errorCode().orElse(ErrorCode.UNRECOGNISED), before + "ERR " + error);
             case INVALID, MALFORMED -> new CliFailure(ExitCode.REFUSED, before + error);
             case CANNOT_CONNECT, INTERRUPTED, CONNECTION_LOST, TIMED_OUT, OVERLOADED, CLOSED ->
                     new CliFailure(ExitCode.UNREACHABLE, before + error);
@@ -38,7 +50,7 @@ public final class CliFailure extends RuntimeException {
     /** Output that cannot be written, because whoever read it is gone or for some other reason. */
     public static CliFailure ofOutput(IOException failure) {
         return BROKEN_PIPE.equals(failure.getMessage())
-                ? new CliFailure(ExitCode.REFUSED, READER_GONE)
+                ? READER_GONE
                 : new CliFailure(
                         ExitCode.REFUSED,
                         "cannot write to standard output: " + failure.getMessage());
@@ -46,8 +58,13 @@ public final class CliFailure extends RuntimeException {
 
     /** Whether the reader of the output has seen enough, as {@code head} has. */
     public boolean isReaderGone() {
-        return getMessage().equals(READER_GONE);
-    }
+        return READER_GONE.equals(this);
+}
+
+/** Whether no node was reachable, or one has refused with a retriable code. */
+public boolean isTemporary() {
+return isTemporary;
+}
 
     public int exitCode() {
         return exitCode;

@@ -1,5 +1,11 @@
 package io.walrus.cli.cluster;
 
+import org.jspecify.annotations.Nullable;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.cli.connection.ServerConnection;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -87,14 +93,12 @@ final class HealthWaitTest {
 
     @ParameterizedTest
     @CsvSource({
-        "3, cannot connect, 60000",
-        "1, ERR BUSY later, 60000",
-        "1, ERR UNAUTHORIZED no, 0"
+        ", cannot connect, 60000", "BUSY, later, 60000", "UNAUTHORIZED, no, 0"
     })
-    void onlyTemporaryFailuresAreRetried(int exitCode, String message, long endMillis) {
+    void onlyTemporaryFailuresAreRetried(@Nullable ErrorCode code, String message, long endMillis) {
         Supplier<ClusterHealth> failing =
                 () -> {
-                    throw new CliFailure(exitCode, message);
+                    throw code == null ? new CliFailure(ExitCode.UNREACHABLE, message) : ServerConnection.refused(new Reply.Err(code, message));
                 };
 
         assertThatThrownBy(() -> run(failing)).hasMessageContaining(message);

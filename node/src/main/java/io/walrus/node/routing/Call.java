@@ -1,5 +1,7 @@
 package io.walrus.node.routing;
 
+import io.walrus.internal.wire.ErrorToken;
+
 import io.walrus.internal.GaveWay;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.TopicMetadata;
@@ -103,7 +105,7 @@ public final class Call<T> {
                     } else {
                         unreserved
                                 .answer()
-                                .refuse(refusal.withMessage(refusal.message() + GaveWay.SUFFIX));
+                                .refuse(refusal.withMessage(ErrorToken.GAVE_WAY.mark(refusal.message())));
                     }
                 });
     }

@@ -4,7 +4,7 @@ import io.walrus.protocol.ErrorCode;
 
 /**
  * Why a request was refused, where several outcomes share one error code. The wire carries only the
- * code, so this is the one place that maps a reason to it, and {@link Refusals#reasonOf} is the one
+ * code and, for a few reasons, a token. This is the one place that maps a reason to its code, and {@link Refusals#reasonOf} is the one
  * place that infers a reason from another node's reply.
  */
 public enum Reason {

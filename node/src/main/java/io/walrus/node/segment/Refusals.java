@@ -1,5 +1,7 @@
 package io.walrus.node.segment;
 
+import io.walrus.internal.wire.ErrorToken;
+
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
@@ -21,8 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** Turns failures and other nodes' errors into typed refusals, and those into replies. */
 public final class Refusals {
 
-    /** Nodes of every release recognize {@link Reason#COPYING} by these words. */
-    private static final String COPYING = " is copying ";
+    
 
     private Refusals() {}
 
@@ -45,8 +46,8 @@ public final class Refusals {
         }
         if (cause instanceof ColdReadException) {
             return ColdReadException.downloadOf(cause).isPresent()
-                    ? Reason.DOWNLOADING.refusal(message)
-                    : Reason.STORE_UNAVAILABLE.refusal(message);
+                    ? Reason.DOWNLOADING.refusal(ErrorToken.DOWNLOADING.mark(message))
+                    : Reason.STORE_UNAVAILABLE.refusal(ErrorToken.STORE_UNAVAILABLE.mark(message));
         }
         if (cause instanceof HoleException) {
             return new RefusedException(ErrorCode.UNSUPPORTED, String.valueOf(cause.getMessage()));
@@ -77,13 +78,13 @@ public final class Refusals {
         return switch (reply.code()) {
             case NO_COMMAND -> Reason.PEER_TOO_OLD;
             case NO_LEADER -> {
-                if (reply.message().contains(ColdReadException.UNAVAILABLE)) {
+                if (ErrorToken.STORE_UNAVAILABLE.isIn(reply.message())) {
                     yield Reason.STORE_UNAVAILABLE;
                 }
-                if (reply.message().contains(ColdReadException.DOWNLOADING)) {
+                if (ErrorToken.DOWNLOADING.isIn(reply.message())) {
                     yield Reason.DOWNLOADING;
                 }
-                yield reply.message().contains(COPYING) ? Reason.COPYING : Reason.PEER_UNAVAILABLE;
+                yield ErrorToken.COPYING.isIn(reply.message()) ? Reason.COPYING : Reason.PEER_UNAVAILABLE;
             }
             default -> null;
         };
@@ -92,8 +93,7 @@ public final class Refusals {
     /** The refusal of a replica whose copy continues. Its text changes as the copy advances. */
     public static RefusedException copying(int node, StoredSegment segment, long copied) {
         return Reason.COPYING.refusal(
-                "node %d%s%s and has %d entries so far; try again"
-                        .formatted(node, COPYING, segment, copied));
+                ErrorToken.COPYING.mark(copied, "node %d is copying %s and has %d entries so far; try again".formatted(node, segment, copied)));
     }
 
     /** Succeeds once this node's view includes every change that was made before the call. */

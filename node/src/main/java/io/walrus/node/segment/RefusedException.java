@@ -1,5 +1,7 @@
 package io.walrus.node.segment;
 
+import io.walrus.internal.wire.ErrorToken;
+
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +54,12 @@ public class RefusedException extends RuntimeException {
         return new RefusedException(new Reply.Err(code(), message), reason);
     }
 
-    /** Returns the error as clients and other nodes receive it. */
+    /** Returns the same refusal as that of another node, which its message then names. */
+public RefusedException ofNode(int node) {
+return withMessage(ErrorToken.withContext("node " + node + " answered: ", message()));
+}
+
+/** Returns the error as clients and other nodes receive it. */
     public Reply.Err reply() {
         return reply;
     }

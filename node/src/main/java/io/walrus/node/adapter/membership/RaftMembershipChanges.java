@@ -1,5 +1,7 @@
 package io.walrus.node.adapter.membership;
 
+import io.walrus.internal.wire.ErrorToken;
+
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.walrus.metadata.ClusterMetadata;
@@ -234,16 +236,11 @@ public final class RaftMembershipChanges implements MembershipChanges {
     }
 
     private Reply stillCopying(Throwable late) {
-        return Reason.UNFINISHED
-                .refusal(
-                        "node %s still has to copy %s segments to others%s; it no longer leads any topics. Run 'walrus node leave' again to resume"
-                                .formatted(
-                                        nodeId,
-                                        plane.segmentsToCopy(),
-                                        late instanceof TimeoutException
-                                                ? ""
-                                                : " (" + late.getMessage() + ")"))
-                .reply();
+boolean hasFailed = !(late instanceof TimeoutException);
+long left = plane.segmentsToCopy();
+String text = "node %s still has to copy %s segments to others%s; it no longer leads any topics. Run 'walrus node leave' again to resume".formatted(nodeId, left, hasFailed ? " (" + late.getMessage() + ")" : "");
+ErrorToken token = hasFailed ? ErrorToken.COPY_FAILED : ErrorToken.SEGMENTS_LEFT;
+return Reason.UNFINISHED.refusal(token.mark(left, text)).reply();
     }
 
     @Override

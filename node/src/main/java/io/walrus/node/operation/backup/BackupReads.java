@@ -99,8 +99,10 @@ public final class BackupReads {
             cluster.put("transactions", true);
         }
         var json = new JsonObject().put("cluster", cluster).put("partitions", page);
-        json.put("compression", view.featureLevel() >= FeatureLevel.SAFEGUARDS);
-        json.put("boundaries", view.featureLevel() >= FeatureLevel.OWNERSHIP);
+        json.put("feature_level", view.featureLevel());
+// The command line of 0.4.0 reads this key instead.
+json.put("compression", view.featureLevel() >= FeatureLevel.SAFEGUARDS);
+        
         if (!view.access().equals(AccessPolicy.NONE)) {
             json.put("policy", true);
         }

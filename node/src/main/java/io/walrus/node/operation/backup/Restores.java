@@ -423,7 +423,7 @@ public final class Restores implements MaintainedPart {
 
     private static <T> CompletionStage<T> refusedBy(int node, RefusedException refusal) {
         return CompletableFuture.failedStage(
-                refusal.withMessage("node %d: %s".formatted(node, refusal.message())));
+                refusal.ofNode(node));
     }
 
     private CompletionStage<ClusterMetadata> upToDate() {

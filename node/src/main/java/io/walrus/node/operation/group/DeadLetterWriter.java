@@ -1,5 +1,7 @@
 package io.walrus.node.operation.group;
 
+import io.walrus.internal.wire.ErrorToken;
+
 import io.walrus.client.DeadLetter;
 import io.walrus.node.operation.group.GroupChange.Kind;
 import io.walrus.node.operation.group.PlaceReader.Found;
@@ -30,8 +32,7 @@ final class DeadLetterWriter {
     /** Entries that find the queue full are tried again later. */
     static final int WAITING_MAX = 20_000;
 
-    /** Earlier releases wrote empty letters with this reason for entries that were gone. */
-    private static final String GONE = "no node has the entry any more; ";
+    
 
     /**
      * An entry that waits for its letter. It is left alone if its claim ends meanwhile.
@@ -204,7 +205,7 @@ final class DeadLetterWriter {
 
     /** False if the entry was gone when its letter was written. */
     static boolean hasPayload(DeadLetter letter) {
-        return letter.payload().length() > 0 || !letter.why().startsWith(GONE);
+        return letter.payload().length() > 0 || !ErrorToken.isReleasedGoneReason(letter.why());
     }
 
     /** Removes the finished entries from the batch, and queues those that did not fit again. */

@@ -1,5 +1,7 @@
 package io.walrus.node.segment.read;
 
+import io.walrus.internal.wire.ErrorToken;
+
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
@@ -79,9 +81,7 @@ public final class ReadErrors {
         // Unfolding needs the store, so the node must leave the retry to the client.
         return new Reply.Err(
                 Reason.STORE_UNAVAILABLE.code(),
-                "segment %d of %s is being unfolded, because a part of it in %s; try again"
-                        .formatted(
-                                segment.number(), segment.topic(), ColdReadException.UNAVAILABLE));
+                ErrorToken.STORE_UNAVAILABLE.mark("segment %d of %s is being unfolded, because a part of it in the object store is unavailable; try again".formatted(segment.number(), segment.topic())));
     }
 
     /** Explains why a read of a merged segment has failed, whose object is marked as missing. */

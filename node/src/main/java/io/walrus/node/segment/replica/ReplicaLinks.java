@@ -224,7 +224,7 @@ final class ReplicaLinks {
 
     private static RefusedException refusedBy(int node, Reply.Err err) {
         return new RefusedException(err)
-                .withMessage("node %d answered: %s".formatted(node, err.message()));
+                .ofNode(node);
     }
 
     /** The cause of a failure, unless it is a missing reply, which is logged here once per node. */

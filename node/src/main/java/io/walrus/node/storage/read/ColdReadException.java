@@ -15,11 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ColdReadException extends RuntimeException {
 
-    /** Other nodes recognize an outage by these words. */
-    public static final String UNAVAILABLE = "the object store is unavailable";
-
-    /** Likewise, a download. */
-    public static final String DOWNLOADING = "is being downloaded from the object store";
+    
 
     private static final long serialVersionUID = 1L;
 
@@ -35,13 +31,13 @@ public final class ColdReadException extends RuntimeException {
 
     static ColdReadException downloading(StoredSegment segment, CompletionStage<Void> download) {
         return new ColdReadException(
-                "%s %s; try again".formatted(segment, DOWNLOADING), Optional.of(download));
+                segment + " is being downloaded from the object store; try again", Optional.of(download));
     }
 
     static ColdReadException unavailable(StoredSegment segment, String cause) {
         return new ColdReadException(
-                "cannot read %s, because %s: %s; try again later"
-                        .formatted(segment, UNAVAILABLE, cause),
+                "cannot read %s, because the object store is unavailable: %s; try again later"
+                        .formatted(segment, cause),
                 Optional.empty());
     }
 

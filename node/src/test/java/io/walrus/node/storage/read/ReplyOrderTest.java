@@ -163,7 +163,7 @@ final class ReplyOrderTest {
                             "FETCH " + TOPIC + " 1 0",
                             "FETCH " + TOPIC + " 2 0"));
             assertThat(raw.receive()).isEqualTo("OK");
-            assertThat(raw.receive()).contains("NO_LEADER").endsWith(GaveWay.SUFFIX);
+            assertThat(raw.receive()).contains("NO_LEADER").endsWith(" (gave way to later requests)");
             assertThat(raw.receive()).endsWith("x");
             release();
 
@@ -197,7 +197,7 @@ final class ReplyOrderTest {
             raw.sendBytes(
                     RawClient.frames(
                             "TAKE " + name + " fresh 1 1000 60000 1", "PUT " + TOPIC + " x"));
-            assertThat(raw.receive()).endsWith(GaveWay.SUFFIX);
+            assertThat(raw.receive()).endsWith(" (gave way to later requests)");
             assertThat(raw.receive()).isEqualTo("OK");
             release();
 
