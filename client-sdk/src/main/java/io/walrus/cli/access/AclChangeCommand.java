@@ -1,5 +1,7 @@
 package io.walrus.cli.access;
 
+import static io.walrus.cli.output.EntryWriter.counted;
+
 import io.walrus.internal.Policy;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,7 +92,7 @@ abstract class AclChangeCommand extends PolicyChangeCommand {
                     plan,
                     "Added %s%s."
                             .formatted(
-                                    count(acls.size() - plan.existing()),
+                                    counted(acls.size() - plan.existing(), "ACL"),
                                     plan.existing() == 0
                                             ? ""
                                             : "; " + plan.existing() + " already existed"));
@@ -114,7 +116,7 @@ abstract class AclChangeCommand extends PolicyChangeCommand {
                     planToRemove(
                             calls().removals(acls),
                             "removes %s of %s"
-                                    .formatted(count(acls.size()), String.join(", ", users)));
+                                    .formatted(counted(acls.size(), "ACL"), String.join(", ", users)));
             if (plan.existing() == 0) {
                 throw refused(
                         "no ACL matches these options exactly, so nothing was removed; see 'walrus acl list'");
@@ -125,7 +127,7 @@ abstract class AclChangeCommand extends PolicyChangeCommand {
                     plan,
                     "Removed %s%s."
                             .formatted(
-                                    count(plan.existing()),
+                                    counted(plan.existing(), "ACL"),
                                     missing == 0 ? "" : "; " + missing + " did not exist"));
         }
 
@@ -218,7 +220,5 @@ abstract class AclChangeCommand extends PolicyChangeCommand {
         }
     }
 
-    private static String count(int acls) {
-        return acls + (acls == 1 ? " ACL" : " ACLs");
-    }
+    
 }

@@ -1,5 +1,7 @@
 package io.walrus.cli.backup;
 
+import static io.walrus.cli.output.EntryWriter.counted;
+
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -468,12 +470,9 @@ record BackupManifest(
 
     /** A summary such as "3 topics, 1,200 entries, 1.5 MiB". */
     String summary() {
-        int topics = topics().size();
-        return "%,d topic%s, %s, %s"
+        return "%s, %s, %s"
                 .formatted(
-                        topics,
-                        topics == 1 ? "" : "s",
-                        EntryWriter.counted(entries()),
+                        counted(topics().size(), "topic"), counted(entries()),
                         ByteSize.text(bytes()));
     }
 

@@ -1,5 +1,7 @@
 package io.walrus.cli.backup;
 
+import static io.walrus.cli.output.EntryWriter.counted;
+
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.access.PolicyCalls;
 import io.walrus.cli.output.CliFailure;
@@ -76,9 +78,7 @@ final class PolicyCopy {
             calls.apply(added);
             return describeRestored(added) + describeKept(policy, added);
         } catch (CliFailure failure) {
-            throw new CliFailure(
-                    failure.exitCode(),
-                    "%s. No topic was restored. %s".formatted(failure.getMessage(), SKIP_ADVICE));
+            throw failure.followedBy("No topic was restored. " + SKIP_ADVICE);
         }
     }
 
@@ -186,7 +186,5 @@ final class PolicyCopy {
                 + counted(policy.quotas().size(), "quota");
     }
 
-    private static String counted(int count, String noun) {
-        return "%,d %s%s".formatted(count, noun, count == 1 ? "" : "s");
-    }
+    
 }

@@ -132,10 +132,7 @@ final class RestoreRun {
             }
             finish(parts);
         } catch (CliFailure failure) {
-            throw new CliFailure(
-                    failure.exitCode(),
-                    failure.getMessage()
-                            + ". The restore is unfinished; run the same command again to resume it, or 'walrus restore --abort' to abandon it");
+            throw failure.followedBy("The restore is unfinished; run the same command again to resume it, or 'walrus restore --abort' to abandon it");
         }
         return selected;
     }

@@ -1,5 +1,7 @@
 package io.walrus.cli.cluster;
 
+import static io.walrus.cli.output.EntryWriter.counted;
+
 import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
@@ -64,7 +66,7 @@ final class ClusterAcceptLossCommand extends ServerCommand implements Runnable {
         if (others > 0) {
             root.note(
                     "This leaves out %s missing from other topics, other partitions, Kafka's committed offsets or the state of transactions; see 'walrus cluster accept-loss --dry-run'."
-                            .formatted(counted(others)));
+                            .formatted(counted(others, "segment")));
         }
         if (count > 0) {
             giveUp(root, connection, new LossCommand.GiveUp(topics, count));
@@ -76,7 +78,7 @@ final class ClusterAcceptLossCommand extends ServerCommand implements Runnable {
         List<MissingSegments.Segment> segments = missing.segments();
         segments.forEach(segment -> root.writeLine(describe(segment)));
         if (count > segments.size()) {
-            root.writeLine("and " + counted(count - segments.size()) + " more");
+            root.writeLine("and " + counted(count - segments.size(), "segment") + " more");
         }
         if (missing.usesTransactions()) {
             root.note(
@@ -90,8 +92,8 @@ final class ClusterAcceptLossCommand extends ServerCommand implements Runnable {
             root.note("This was a dry run, so nothing was given up.");
             return;
         }
-        confirmation.require(spec(), "permanently gives up " + counted(request.segmentsMax()));
-        root.note("Gave up " + counted(ask(connection, request).count()) + ".");
+        confirmation.require(spec(), "permanently gives up " + counted(request.segmentsMax(), "segment"));
+        root.note("Gave up " + counted(ask(connection, request).count(), "segment") + ".");
     }
 
     private static MissingSegments ask(ServerConnection connection, LossCommand request) {
@@ -122,7 +124,7 @@ final class ClusterAcceptLossCommand extends ServerCommand implements Runnable {
     private static String consequence(MissingSegments.Segment segment) {
         long entries = segment.entries().orElse(0);
         if (entries > 0) {
-            return "readers skip its " + EntryWriter.counted(entries);
+            return "readers skip its " + counted(entries);
         }
         List<String> remaining = segment.remainingReplicas().stream().map(String::valueOf).toList();
         String end =
@@ -134,7 +136,5 @@ final class ClusterAcceptLossCommand extends ServerCommand implements Runnable {
                 + "; later entries reuse the lost offsets, and 'walrus get' may repeat entries";
     }
 
-    private static String counted(int segments) {
-        return segments + (segments == 1 ? " segment" : " segments");
-    }
+    
 }

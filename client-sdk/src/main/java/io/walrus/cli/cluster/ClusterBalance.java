@@ -1,5 +1,7 @@
 package io.walrus.cli.cluster;
 
+import static io.walrus.cli.output.EntryWriter.counted;
+
 import io.walrus.report.MetricsReport;
 import io.walrus.report.RebalanceReport;
 import io.walrus.report.ReportJson.OmitEmpty;
@@ -46,8 +48,7 @@ record ClusterBalance(
         }
         if (pendingLeaders > 0) {
             left.add(
-                    pendingLeaders
-                            + (pendingLeaders == 1 ? " leader" : " leaders")
+                    counted(pendingLeaders, "leader")
                             + " to hand over");
         }
         return waitingFor.isEmpty()

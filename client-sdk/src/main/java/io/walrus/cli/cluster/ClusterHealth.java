@@ -1,5 +1,7 @@
 package io.walrus.cli.cluster;
 
+import static io.walrus.cli.output.EntryWriter.counted;
+
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ServerConnection;
@@ -241,9 +243,7 @@ record ClusterHealth(
                 .reduce(ReplicaView.of(asked), ReplicaView::plus);
     }
 
-    private static String counted(long count, String what) {
-        return count + " " + what + (count == 1 ? "" : "s");
-    }
+    
 
     private static List<NodeAnswer> askNodes(ServerConnection connection, MetricsReport cluster) {
         Map<Integer, Future<MetricsReport>> asked = new LinkedHashMap<>();

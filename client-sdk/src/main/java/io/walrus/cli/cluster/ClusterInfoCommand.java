@@ -1,5 +1,8 @@
 package io.walrus.cli.cluster;
 
+import picocli.CommandLine.Mixin;
+import io.walrus.cli.output.FormatOption;
+
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
@@ -17,17 +20,11 @@ import picocli.CommandLine.Option;
         description = "Show a summary of the cluster, as seen by the node at --addr.")
 final class ClusterInfoCommand extends ServerCommand implements Runnable {
 
-    @Option(
-            names = {"-o", "--output", "--format"},
-            paramLabel = "FORMAT",
-            defaultValue = "table",
-            description =
-                    "Output format: table (default), or json for the full output of 'walrus metrics'.")
-    private OutputFormat format;
+    @Mixin private FormatOption output;
 
     @Override
     public void run() {
-        ClusterCommand.showMetrics(this, format, this::table);
+        ClusterCommand.showMetrics(this, output.format(), this::table);
     }
 
     private String table(MetricsReport cluster) {

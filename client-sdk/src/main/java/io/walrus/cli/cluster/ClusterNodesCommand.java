@@ -1,5 +1,8 @@
 package io.walrus.cli.cluster;
 
+import picocli.CommandLine.Mixin;
+import io.walrus.cli.output.FormatOption;
+
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
@@ -23,17 +26,11 @@ import picocli.CommandLine.Option;
                 "List the nodes with their addresses, roles, zones, disk usage and metadata replication progress.")
 final class ClusterNodesCommand extends ServerCommand implements Runnable {
 
-    @Option(
-            names = {"-o", "--output", "--format"},
-            paramLabel = "FORMAT",
-            defaultValue = "table",
-            description =
-                    "Output format: table (default), or json for the full output of 'walrus metrics'.")
-    private OutputFormat format;
+    @Mixin private FormatOption output;
 
     @Override
     public void run() {
-        ClusterCommand.showMetrics(this, format, ClusterNodesCommand::table);
+        ClusterCommand.showMetrics(this, output.format(), ClusterNodesCommand::table);
     }
 
     private static String table(MetricsReport cluster) {

@@ -1,5 +1,7 @@
 package io.walrus.cli.command;
 
+import static io.walrus.cli.output.EntryWriter.counted;
+
 import io.vertx.core.Future;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicStates;
@@ -178,11 +180,10 @@ public record Preview(
         if (segments == 0) {
             return isComplete() ? "nothing" : "an unknown number of entries";
         }
-        return "%s%,d %s with %,d entries, %s on each replica"
+        return "%s%s with %,d entries, %s on each replica"
                 .formatted(
                         isComplete() ? "" : "at least ",
-                        segments,
-                        segments == 1 ? "segment" : "segments",
+                        counted(segments, "segment"),
                         entries(),
                         ByteSize.text(report.counts().bytes()));
     }

@@ -28,10 +28,7 @@ public record TopicPartitions(String name, TopicState state) {
         return name.indexOf('@') < 0 ? null : Partition.of(name).index();
     }
 
-    /** Formats a number for a message, such as "1 partition" or "3 partitions". */
-    public static String counted(int partitions) {
-        return partitions == 1 ? "1 partition" : partitions + " partitions";
-    }
+    
 
     public int count() {
         return numberIn(name) == null ? Math.max(1, state.partitions()) : 1;

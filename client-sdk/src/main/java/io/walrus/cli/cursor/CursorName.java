@@ -1,5 +1,7 @@
 package io.walrus.cli.cursor;
 
+import io.walrus.cli.input.Limits;
+
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.protocol.Command;
@@ -23,10 +25,6 @@ final class CursorName {
     /** Checks both names before anything is sent, and returns them as the server expects them. */
     Command.Cursor check(CommandLine command) {
         String partition = WalrusCommand.topicOrPartition(command, topic);
-        try {
-            return new Command.Cursor(partition, name);
-        } catch (IllegalArgumentException illegal) {
-            throw new CommandLine.ParameterException(command, "CURSOR: " + illegal.getMessage());
-        }
+        return Limits.checked(command, "CURSOR: ", () -> new Command.Cursor(partition, name));
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.cli.entry;
 
+
 import io.walrus.cli.command.OutputOptions;
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.ServerCommand;
@@ -84,11 +85,7 @@ public final class FetchCommand extends ServerCommand implements Runnable {
             Limits.check(command, "--offset", topicOffset, 0, Long.MAX_VALUE);
             return;
         }
-        try {
-            new Command.Fetch(name, segment, offset);
-        } catch (IllegalArgumentException outOfRange) {
-            throw new CommandLine.ParameterException(command, outOfRange.getMessage());
-        }
+        Limits.checked(command, "", () -> new Command.Fetch(name, segment, offset));
     }
 
     private void fetchRecord(ServerConnection connection, String name) {

@@ -51,17 +51,7 @@ public final class GetCommand extends ServerCommand implements Runnable {
                     "Maximum number of entries to read. Default: 1, or unlimited with --follow.")
     private Long count;
 
-    @Option(
-            names = {"-f", "--follow"},
-            description = "Keep waiting for new entries at the end of the topic.")
-    private boolean isFollowing;
-
-    @Option(
-            names = "--until-idle",
-            paramLabel = "TIME",
-            converter = DurationConverter.class,
-            description = "With --follow, stop when no entry has arrived for this long.")
-    private Duration untilIdle;
+    @Mixin private FollowOptions follow;
 
     /** The partition that is asked first for records, so that none of them starves. */
     private int turn;
@@ -81,7 +71,7 @@ public final class GetCommand extends ServerCommand implements Runnable {
         idleMillis = 0;
         pollMillis = POLL_MILLIS_MIN;
         long printed = 0;
-        int batch = isFollowing ? 1 : PIPELINED_MAX;
+        int batch = follow.isOn ? 1 : PIPELINED_MAX;
         while (printed < wanted) {
             int asked = (int) Math.min(batch, wanted - printed);
             int taken =
@@ -95,7 +85,7 @@ public final class GetCommand extends ServerCommand implements Runnable {
             }
             if (taken == asked) {
                 batch = Math.min(PIPELINED_MAX, 2 * batch);
-            } else if (!isFollowing || !waitForMore(connection, name)) {
+            } else if (!follow.isOn || !waitForMore(connection, name)) {
                 root().note(nothingMore(name, printed));
                 return;
             } else {
@@ -115,10 +105,8 @@ public final class GetCommand extends ServerCommand implements Runnable {
         if (count != null && count < 1) {
             throw usageError("-n must be at least 1, got " + count);
         }
-        if (untilIdle != null && !isFollowing) {
-            throw usageError("--until-idle requires --follow");
-        }
-        return count != null ? count : isFollowing ? Long.MAX_VALUE : 1;
+        follow.check(commandLine());
+        return count != null ? count : follow.isOn ? Long.MAX_VALUE : 1;
     }
 
     /**
@@ -186,7 +174,7 @@ public final class GetCommand extends ServerCommand implements Runnable {
      * idle for too long.
      */
     private boolean waitForMore(ServerConnection connection, String name) {
-        long leftMillis = untilIdle == null ? Long.MAX_VALUE : untilIdle.toMillis() - idleMillis;
+        long leftMillis = follow.untilIdle == null ? Long.MAX_VALUE : follow.untilIdle.toMillis() - idleMillis;
         if (leftMillis <= 0) {
             return false;
         }

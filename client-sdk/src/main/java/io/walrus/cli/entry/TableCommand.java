@@ -60,17 +60,7 @@ public final class TableCommand extends ServerCommand implements Runnable {
             description = "Show only this key. Write binary data as \\xHH.")
     private @Nullable String typedKey;
 
-    @Option(
-            names = {"-f", "--follow"},
-            description = "Keep printing changes as they happen.")
-    private boolean isFollowing;
-
-    @Option(
-            names = "--until-idle",
-            paramLabel = "TIME",
-            converter = DurationConverter.class,
-            description = "With --follow, stop when nothing has changed for this long.")
-    private @Nullable Duration untilIdle;
+    @Mixin private FollowOptions follow;
 
     private record Arrival(TableView.@Nullable Change change, @Nullable Throwable failure) {}
 
@@ -81,9 +71,7 @@ public final class TableCommand extends ServerCommand implements Runnable {
         CommandLine command = commandLine();
         String name = partition.select(command, topic);
         output.check(command);
-        if (untilIdle != null && !isFollowing) {
-            throw usageError("--until-idle requires --follow");
-        }
+        follow.check(commandLine());
         var options = new TableViewOptions().setBytesMax(Runtime.getRuntime().maxMemory() / 2);
         if (typedKey != null) {
             options.setKeyFilter(EntryField.parseKey(typedKey)::equals);
@@ -110,7 +98,7 @@ public final class TableCommand extends ServerCommand implements Runnable {
     private void print(TableView table, String name) {
         BlockingQueue<Arrival> arrivals = new LinkedBlockingQueue<>();
         table.pause().exceptionHandler(failure -> arrivals.add(new Arrival(null, failure)));
-        if (isFollowing) {
+        if (follow.isOn) {
             table.changeHandler(
                     change -> {
                         // Pausing first lets the other thread resume after it takes this change.
@@ -131,7 +119,7 @@ public final class TableCommand extends ServerCommand implements Runnable {
                 print(entry, entry.stored());
             }
         }
-        if (keys.isEmpty() && !isFollowing) {
+        if (keys.isEmpty() && !follow.isOn) {
             root().note(
                             typedKey == null
                                     ? "EMPTY: %s has no record with a key and a value"
@@ -139,13 +127,13 @@ public final class TableCommand extends ServerCommand implements Runnable {
                                     : "EMPTY: %s has no value for the key '%s'"
                                             .formatted(name, typedKey));
         }
-        if (isFollowing) {
+        if (follow.isOn) {
             follow(table, arrivals);
         }
     }
 
     private void follow(TableView table, BlockingQueue<Arrival> arrivals) {
-        long idleMillis = untilIdle == null ? Long.MAX_VALUE : untilIdle.toMillis();
+        long idleMillis = follow.untilIdle == null ? Long.MAX_VALUE : follow.untilIdle.toMillis();
         while (true) {
             if (arrivals.isEmpty()) {
                 root().flush();

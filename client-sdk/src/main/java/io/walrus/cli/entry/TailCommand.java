@@ -87,17 +87,7 @@ public final class TailCommand extends ServerCommand implements Runnable {
                             + " The nodes scan the whole partition, unless you pass --from or --offset.")
     private String recordKey;
 
-    @Option(
-            names = {"-f", "--follow"},
-            description = "Keep waiting for new entries at the end of the topic.")
-    private boolean isFollowing;
-
-    @Option(
-            names = "--until-idle",
-            paramLabel = "TIME",
-            converter = DurationConverter.class,
-            description = "With --follow, stop when no entry has arrived for this long.")
-    private Duration untilIdle;
+    @Mixin private FollowOptions follow;
 
     @Override
     public void run() {
@@ -105,7 +95,7 @@ public final class TailCommand extends ServerCommand implements Runnable {
         check();
         String start = topicOffset == null ? from : "offset:" + topicOffset;
         PlaceParser word = start == null ? null : PlaceParser.parse(commandLine(), "--from", start);
-        if (word != null && word.isEnd() && !isFollowing) {
+        if (word != null && word.isEnd() && !follow.isOn) {
             throw usageError(
                     "--from " + from + " requires --follow; omit --from to show the last entries");
         }
@@ -147,9 +137,7 @@ public final class TailCommand extends ServerCommand implements Runnable {
         if (count != null && count < 1) {
             throw usageError("-n must be at least 1, got " + count);
         }
-        if (untilIdle != null && !isFollowing) {
-            throw usageError("--until-idle requires --follow");
-        }
+        follow.check(commandLine());
         if (topicOffset != null && from != null) {
             throw usageError("--offset cannot be combined with --from");
         }
@@ -167,7 +155,7 @@ public final class TailCommand extends ServerCommand implements Runnable {
             return end;
         }
         Place stable = connection.retry(() -> connection.client().stableEnd(name));
-        if (!isFollowing) {
+        if (!follow.isOn) {
             OpenTransaction.in(connection, name, end.state())
                     .ifPresent(open -> root().note(open.note()));
         }
@@ -195,8 +183,8 @@ public final class TailCommand extends ServerCommand implements Runnable {
         } else {
             left -= records.printFirst(wanted, printer);
         }
-        if (isFollowing) {
-            records.follow(left, untilIdle, printer, root()::flush);
+        if (follow.isOn) {
+            records.follow(left, follow.untilIdle, printer, root()::flush);
         }
         root().flush();
         OpenTransaction.in(connection, name, state)
@@ -238,7 +226,7 @@ public final class TailCommand extends ServerCommand implements Runnable {
         var stored =
                 new TopicReaderOptions().setStarts(starts).setEnds(ends).setReadBytesMax(readBytes);
         long left = wanted - printStream(connection, partitions, stored, surplus, wanted);
-        if (isFollowing && left > 0) {
+        if (follow.isOn && left > 0) {
             printStream(connection, partitions, new TopicReaderOptions().setStarts(ends), 0, left);
         }
     }
@@ -256,22 +244,22 @@ public final class TailCommand extends ServerCommand implements Runnable {
                         .reader(
                                 partitions.name(),
                                 start.setTopicId(partitions.state().topicId())
-                                        .setEndingAtEnd(!isFollowing)
+                                        .setEndingAtEnd(!follow.isOn)
                                         .setRetriesMax(
-                                                isFollowing ? FOLLOWING_RETRIES_MAX : RETRIES_MAX));
+                                                follow.isOn ? FOLLOWING_RETRIES_MAX : RETRIES_MAX));
         reader.missedHandler(
                 missed ->
                         root().note(
                                         "%,d entries were removed by the topic's retention rule or given up; resuming after them"
                                                 .formatted(missed)));
-        boolean mayIdle = untilIdle != null && start.getEnds().isEmpty();
+        boolean mayIdle = follow.untilIdle != null && start.getEnds().isEmpty();
         long printed = 0;
         try (EntryQueue entries = new EntryQueue(reader)) {
             for (long read = 0; printed < wanted; read++) {
                 if (entries.isEmpty()) {
                     root().flush();
                 }
-                Optional<Entry> entry = mayIdle ? entries.take(untilIdle) : entries.take();
+                Optional<Entry> entry = mayIdle ? entries.take(follow.untilIdle) : entries.take();
                 if (entry.isEmpty()) {
                     break;
                 }

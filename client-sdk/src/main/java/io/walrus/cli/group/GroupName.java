@@ -1,5 +1,7 @@
 package io.walrus.cli.group;
 
+import io.walrus.cli.input.Limits;
+
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
@@ -40,11 +42,7 @@ final class GroupName {
     /** Checks both before anything is sent. */
     GroupName check(CommandLine command) {
         checkTopic(command);
-        try {
-            new GroupCommand.State(topic, name);
-        } catch (IllegalArgumentException illegal) {
-            throw new CommandLine.ParameterException(command, "GROUP: " + illegal.getMessage());
-        }
+        Limits.checked(command, "GROUP: ", () -> new GroupCommand.State(topic, name));
         return this;
     }
 

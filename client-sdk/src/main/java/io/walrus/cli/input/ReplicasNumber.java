@@ -14,13 +14,12 @@ public final class ReplicasNumber {
 
     /** 0 or {@code as-cluster}: as many as the cluster says. */
     public static Command.Replicas forTopic(CommandLine command, String topic, String typed) {
-        return checked(
-                command,
+        return Limits.checked(command, "",
                 () -> new Command.Replicas(topic, typed.equals(AS_CLUSTER) ? 0 : number(typed)));
     }
 
     public static Command.Factor forCluster(CommandLine command, String typed) {
-        return checked(command, () -> new Command.Factor(number(typed)));
+        return Limits.checked(command, "", () -> new Command.Factor(number(typed)));
     }
 
     private static int number(String typed) {
@@ -32,13 +31,7 @@ public final class ReplicasNumber {
         }
     }
 
-    private static <T> T checked(CommandLine command, Supplier<T> made) {
-        try {
-            return made.get();
-        } catch (IllegalArgumentException refused) {
-            throw new ParameterException(command, refused.getMessage());
-        }
-    }
+    
 
     /** What comes of it, for a person. */
     public static String next(Command.Replicas set) {

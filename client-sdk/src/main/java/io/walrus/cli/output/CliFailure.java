@@ -66,7 +66,12 @@ public boolean isTemporary() {
 return isTemporary;
 }
 
-    public int exitCode() {
+    /** Returns the same failure with another sentence after its message. */
+public CliFailure followedBy(String sentence) {
+return new CliFailure(exitCode, isTemporary, getMessage() + ". " + sentence);
+}
+
+public int exitCode() {
         return exitCode;
     }
 }

@@ -1,5 +1,7 @@
 package io.walrus.cli.topic;
 
+import static io.walrus.cli.output.EntryWriter.counted;
+
 import io.walrus.report.TopicState;
 import io.walrus.report.TopicState.Tiers;
 import io.walrus.text.ByteSize;
@@ -34,10 +36,9 @@ final class TiersText {
         String backlog =
                 tiers.pendingSegments() == 0
                         ? "Uploads are up to date"
-                        : "Uploads are behind by %d %s (%s)"
+                        : "Uploads are behind by %s (%s)"
                                 .formatted(
-                                        tiers.pendingSegments(),
-                                        tiers.pendingSegments() == 1 ? "segment" : "segments",
+                                        counted(tiers.pendingSegments(), "segment"),
                                         ByteSize.text(tiers.pendingBytes()));
         return "Sealed segments: %s local, %s in the object store. %s."
                 .formatted(

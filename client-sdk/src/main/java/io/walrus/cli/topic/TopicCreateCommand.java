@@ -1,5 +1,7 @@
 package io.walrus.cli.topic;
 
+import static io.walrus.cli.output.EntryWriter.counted;
+
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.ServerCommand;
@@ -270,7 +272,7 @@ final class TopicCreateCommand extends ServerCommand implements Runnable {
                     "%s already exists with %s, so nothing was changed; %s"
                             .formatted(
                                     name,
-                                    TopicPartitions.counted(existing),
+                                    counted(existing, "partition"),
                                     existing < partitions
                                             ? "add partitions with 'walrus topic partitions %s %d'"
                                                     .formatted(name, partitions)

@@ -1,5 +1,7 @@
 package io.walrus.cli.topic;
 
+import static io.walrus.cli.output.EntryWriter.counted;
+
 import io.vertx.core.json.JsonArray;
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
@@ -73,7 +75,7 @@ final class TopicPartitionsCommand extends ServerCommand implements Runnable {
                     "%s has %d partitions, and they cannot be removed. For fewer, export the topic and import it into a new one with --repartition"
                             .formatted(name, partitions.count()));
         } else if (count == partitions.count()) {
-            root.note("OK: %s already has %s.".formatted(name, TopicPartitions.counted(count)));
+            root.note("OK: %s already has %s.".formatted(name, counted(count, "partition")));
         } else if (review.allows(
                 root, Preview.of(connection, new RecordCommand.Partitions(name, count)))) {
             connection.call(

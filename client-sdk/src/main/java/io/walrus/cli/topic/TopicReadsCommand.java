@@ -1,5 +1,7 @@
 package io.walrus.cli.topic;
 
+import io.walrus.cli.input.Limits;
+
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.ServerCommand;
@@ -35,7 +37,7 @@ final class TopicReadsCommand extends ServerCommand implements Runnable {
     @Override
     public void run() {
         String name = WalrusCommand.topic(commandLine(), topic);
-        Command.Reads change = reads(name);
+        Command.Reads change = Limits.checked(commandLine(), "", () -> new Command.Reads(name, rule));
         ServerConnection connection = connect();
         if (review.allows(root(), Preview.of(connection, change))) {
             connection.call(change);
@@ -43,11 +45,5 @@ final class TopicReadsCommand extends ServerCommand implements Runnable {
         }
     }
 
-    private Command.Reads reads(String name) {
-        try {
-            return new Command.Reads(name, rule);
-        } catch (IllegalArgumentException refused) {
-            throw usageError(refused.getMessage());
-        }
-    }
+    
 }

@@ -263,7 +263,7 @@ final class TopicImport {
                         positions.put(partition, new Position(next.sequence(), next.segment()));
                     });
         } catch (CliFailure failure) {
-            throw new CliFailure(failure.exitCode(), failure.getMessage() + ". " + account());
+            throw failure.followedBy(account());
         }
         progress = progress.stored(lines, checksum.getValue(), positions);
         batch.clear();
