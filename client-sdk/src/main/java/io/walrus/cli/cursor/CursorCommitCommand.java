@@ -1,5 +1,7 @@
 package io.walrus.cli.cursor;
 
+import io.walrus.cli.connection.TopicStates;
+
 import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
@@ -71,7 +73,7 @@ public final class CursorCommitCommand extends ServerCommand implements Runnable
                     connection.call(
                             word.topicId(states.get(partition)),
                             move(partition, name, present.get(partition), to));
-                    root().note("OK " + (partitions.isSeveral() ? partition + " " : "") + to);
+                    root().note(CursorCommand.moved(connection, partitions, partition, to));
                 });
     }
 
@@ -92,7 +94,7 @@ public final class CursorCommitCommand extends ServerCommand implements Runnable
                     new Reply.Err(
                             ErrorCode.CURSOR_BACK,
                             "cursor %s is at %s in %s and cannot be moved back to %s without --back, so nothing was changed"
-                                    .formatted(name, at, partition, to)));
+                                    .formatted(name, TopicStates.position(connection, partition, at), partition, TopicStates.position(connection, partition, to))));
         }
     }
 

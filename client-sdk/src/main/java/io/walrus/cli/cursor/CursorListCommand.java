@@ -35,6 +35,7 @@ final class CursorListCommand extends ServerCommand implements Runnable {
     private static final String MISSED = "missed";
     private static final String BEHIND = "behind";
     private static final String PARTITION = "partition";
+private static final String POSITION = "position";
 
     @Parameters(paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
@@ -58,7 +59,7 @@ final class CursorListCommand extends ServerCommand implements Runnable {
         } else if (cursors.isEmpty()) {
             root().note("EMPTY: " + topic + " has no named cursors");
         } else {
-            root().writeLine(table(cursors, partitions.isSeveral()));
+            root().writeLine(table(connection, partitions, cursors));
         }
     }
 
@@ -100,7 +101,7 @@ final class CursorListCommand extends ServerCommand implements Runnable {
     /** Adds how many entries lie between a cursor and the end of its partition. */
     private static JsonObject withBehind(
             ServerConnection connection, String partition, JsonObject at, TopicEnd end) {
-        var place = new Place(at.getInteger("segment"), at.getLong("offset"));
+        Place place = placeOf(at);
         ReadableEntries range = TopicStates.readable(end.state(), end.place());
         long from = range.topicOffsetOf(place.segment(), place.offset());
         at.put(
@@ -112,7 +113,11 @@ final class CursorListCommand extends ServerCommand implements Runnable {
         return missed > 0 ? at.put(MISSED, missed) : at;
     }
 
-    private static JsonObject summed(List<JsonObject> places) {
+    private static Place placeOf(JsonObject at) {
+return new Place(at.getInteger("segment"), at.getLong("offset"));
+}
+
+private static JsonObject summed(List<JsonObject> places) {
         var sums =
                 new JsonObject()
                         .put(BEHIND, places.stream().mapToLong(at -> at.getLong(BEHIND)).sum());
@@ -121,16 +126,24 @@ final class CursorListCommand extends ServerCommand implements Runnable {
                 .put("partitions", new JsonArray(places));
     }
 
-    private static String table(Map<String, List<JsonObject>> cursors, boolean isPartitioned) {
+    private static String table(ServerConnection connection, TopicPartitions partitions, Map<String, List<JsonObject>> cursors) {
         List<String> columns = new ArrayList<>(List.of("segment", "offset", BEHIND));
-        if (isPartitioned) {
+        if (partitions.isSeveral()) {
             columns.add(0, PARTITION);
         }
-        if (cursors.values().stream()
-                .flatMap(List::stream)
-                .anyMatch(at -> at.containsKey(MISSED))) {
-            columns.add(MISSED);
-        }
+        List<JsonObject> all = cursors.values().stream().flatMap(List::stream).toList();
+if (all.stream().anyMatch(at -> at.containsKey(MISSED))) {
+columns.add(MISSED);
+}
+// OFFSET is the topic offset only in segment 1. Scripts rely on the earlier columns.
+if (partitions.supportsRecords() && all.stream().anyMatch(at -> placeOf(at).segment() > 1)) {
+columns.add(POSITION);
+List<String> names = partitions.names();
+for (JsonObject at : all) {
+String partition = names.get(at.getInteger(PARTITION, 0));
+at.put(POSITION, TopicStates.position(connection, partition, placeOf(at)));
+}
+}
         TextTable table = new TextTable().words("CURSOR");
         columns.forEach(column -> table.numbers(column.toUpperCase(Locale.ROOT)));
         cursors.forEach(

@@ -69,9 +69,11 @@ final class GroupMoveCommand extends ServerCommand implements Runnable {
 
     private void moveWorkQueue(ServerConnection connection, PlaceParser place) {
         for (Step step : plan(connection, place)) {
-            String what =
+            String from = TopicStates.position(connection, step.partition(), step.from());
+String to = TopicStates.position(connection, step.partition(), step.to());
+String what =
                     "group %s of %s from %s to %s"
-                            .formatted(group.name(), step.partition(), step.from(), step.to());
+                            .formatted(group.name(), step.partition(), from, to);
             if (isTrial) {
                 root().writeLine("would move " + what);
             } else {
