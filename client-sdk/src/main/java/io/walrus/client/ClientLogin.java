@@ -1,11 +1,10 @@
 package io.walrus.client;
 
-import io.walrus.internal.wire.ErrorToken;
-
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.walrus.client.Handshake.LoginFailure;
+import io.walrus.internal.wire.ErrorToken;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.lang.System.Logger.Level;
@@ -56,7 +55,8 @@ final class ClientLogin {
 
     /** Returns whether a failure is a refused login that is still considered transient. */
     static boolean isInterruption(Throwable failure) {
-        return ErrorToken.LOGIN_INTERRUPTED.isIn(WalrusClientException.refusalText(failure, ErrorCode.UNAUTHORIZED));
+        return ErrorToken.LOGIN_INTERRUPTED.isIn(
+                WalrusClientException.refusalText(failure, ErrorCode.UNAUTHORIZED));
     }
 
     /** Returns the token for a new connection, which is empty if the client has none. */
@@ -145,7 +145,9 @@ final class ClientLogin {
                             + refusal.message());
         }
         return nanoClock.getAsLong() - interruptedNanos < RetryPolicy.REPEAT_NANOS
-                ? new Reply.Err(refusal.code(), ErrorToken.LOGIN_INTERRUPTED.mark(refusal.message() + INTERRUPTED))
+                ? new Reply.Err(
+                        refusal.code(),
+                        ErrorToken.LOGIN_INTERRUPTED.mark(refusal.message() + INTERRUPTED))
                 : refusal;
     }
 }

@@ -1,10 +1,7 @@
 package io.walrus.client;
 
-import io.walrus.protocol.ErrorCode;
-
 import io.walrus.internal.wire.ErrorToken;
-
-import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 
 /**

@@ -300,12 +300,15 @@ public class WalrusClientException extends RuntimeException {
      * Returns the number of partitions if a node refused the plain name of a topic with several.
      */
     static OptionalInt partitionsIn(@Nullable Throwable failure) {
-return Partition.countInRefusal(ErrorCode.BAD_REQUEST, refusalText(failure, ErrorCode.BAD_REQUEST));
-}
+        return Partition.countInRefusal(
+                ErrorCode.BAD_REQUEST, refusalText(failure, ErrorCode.BAD_REQUEST));
+    }
 
-/** Returns what follows the code in a refusal, or an empty string for any other failure. */
-static String refusalText(@Nullable Throwable failure, ErrorCode code) {
-return failure instanceof WalrusClientException known && known.errorCode == code ? known.protocolMessage().substring(known.protocolMessage().indexOf(' ') + 1) : "";
+    /** Returns what follows the code in a refusal, or an empty string for any other failure. */
+    static String refusalText(@Nullable Throwable failure, ErrorCode code) {
+        return failure instanceof WalrusClientException known && known.errorCode == code
+                ? known.protocolMessage().substring(known.protocolMessage().indexOf(' ') + 1)
+                : "";
     }
 
     static boolean isUnreachable(@Nullable Throwable failure) {

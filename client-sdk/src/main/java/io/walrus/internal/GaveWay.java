@@ -1,7 +1,6 @@
 package io.walrus.internal;
 
 import io.walrus.internal.wire.ErrorToken;
-
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 
@@ -9,8 +8,6 @@ import io.walrus.protocol.Reply;
  * The error of a request that has stopped waiting for the object store, because it delayed others.
  */
 public final class GaveWay {
-
-    
 
     private GaveWay() {}
 

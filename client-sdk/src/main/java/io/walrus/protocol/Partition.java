@@ -1,10 +1,7 @@
 package io.walrus.protocol;
 
 import io.walrus.internal.wire.ErrorToken;
-
 import java.util.OptionalInt;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * One partition of a topic. Its {@linkplain #name() name} can be used in place of a topic's name in
@@ -46,8 +43,6 @@ public record Partition(String topic, int index) {
 
     private static final char SEPARATOR = '@';
 
-    
-
     public Partition {
         if (index < 0 || index >= COUNT_MAX) {
             throw new IllegalArgumentException(
@@ -71,13 +66,15 @@ public record Partition(String topic, int index) {
     public static Reply.Err refusal(Verb verb, String topic, int count) {
         return new Reply.Err(
                 ErrorCode.BAD_REQUEST,
-                ErrorToken.PARTITIONED.mark(count, "%s serves one partition, but topic %s has %s; name one of %s to %s, or use a client that supports partitions"
-                        .formatted(
-                                verb,
-                                topic,
-                                count,
-                                new Partition(topic, 0).name(),
-                                new Partition(topic, count - 1).name())));
+                ErrorToken.PARTITIONED.mark(
+                        count,
+                        "%s serves one partition, but topic %s has %s; name one of %s to %s, or use a client that supports partitions"
+                                .formatted(
+                                        verb,
+                                        topic,
+                                        count,
+                                        new Partition(topic, 0).name(),
+                                        new Partition(topic, count - 1).name())));
     }
 
     /**
@@ -85,7 +82,8 @@ public record Partition(String topic, int index) {
      */
     public static OptionalInt countInRefusal(ErrorCode code, String message) {
         long count = ErrorToken.PARTITIONED.numberIn(message).orElse(0);
-return code == ErrorCode.BAD_REQUEST && count > 0 && count <= COUNT_MAX ? OptionalInt.of((int) count)
+        return code == ErrorCode.BAD_REQUEST && count > 0 && count <= COUNT_MAX
+                ? OptionalInt.of((int) count)
                 : OptionalInt.empty();
     }
 

@@ -1,15 +1,12 @@
 package io.walrus.protocol;
 
-import io.walrus.internal.wire.ErrorToken;
-
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.ErrorToken;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * A request about the records of a topic. Some requests about other subjects are declared here
@@ -77,8 +74,6 @@ public sealed interface RecordCommand extends Command.OnRecords {
             List<Buffer> entries)
             implements RecordCommand, Conditional {
 
-        
-
         public AppendIf {
             entries = new Append(topic, segment, producer, sequence, entries).entries();
             Range.offset(expectedOffset);
@@ -89,13 +84,16 @@ public sealed interface RecordCommand extends Command.OnRecords {
 
         /** Returns the message of {@code WRONG_OFFSET}. */
         public static String refusal(String partition, long expectedOffset, long end) {
-            return ErrorToken.END.mark(end, "expected %s to end at offset %s, but it ends at %s; nothing was stored, check the latest entries before you try again"
-                    .formatted(partition, expectedOffset, end));
+            return ErrorToken.END.mark(
+                    end,
+                    "expected %s to end at offset %s, but it ends at %s; nothing was stored, check the latest entries before you try again"
+                            .formatted(partition, expectedOffset, end));
         }
 
         /** Returns the end that a {@link #refusal} reports, or empty for other errors. */
         public static OptionalLong endIn(Reply.Err err) {
-            return err.code() == ErrorCode.WRONG_OFFSET ? ErrorToken.END.numberIn(err.message())
+            return err.code() == ErrorCode.WRONG_OFFSET
+                    ? ErrorToken.END.numberIn(err.message())
                     : OptionalLong.empty();
         }
 
@@ -124,8 +122,6 @@ public sealed interface RecordCommand extends Command.OnRecords {
             List<Buffer> entries)
             implements Conditional {
 
-        
-
         public AppendIfUnchanged {
             entries =
                     new AppendIf(topic, segment, producer, sequence, expectedOffset, entries)
@@ -148,7 +144,8 @@ public sealed interface RecordCommand extends Command.OnRecords {
             String why;
             if (grownTo > 0) {
                 why =
-                        ErrorToken.GROWN.mark("the topic now has %s partitions, so the key may have left %s"
+                        ErrorToken.GROWN.mark(
+                                "the topic now has %s partitions, so the key may have left %s"
                                         .formatted(grownTo, partition));
             } else if (expectedOffset > end) {
                 why = "offset %s is beyond the end of %s".formatted(expectedOffset, partition);
@@ -157,7 +154,8 @@ public sealed interface RecordCommand extends Command.OnRecords {
                         "the key has changed in %s since offset %s, or that offset is too old to check"
                                 .formatted(partition, expectedOffset);
             }
-            return ErrorToken.END.mark(end, why + "; nothing was stored, read the key again before you retry");
+            return ErrorToken.END.mark(
+                    end, why + "; nothing was stored, read the key again before you retry");
         }
 
         @Override

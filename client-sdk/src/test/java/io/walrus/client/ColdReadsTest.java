@@ -1,7 +1,5 @@
 package io.walrus.client;
 
-import io.walrus.internal.wire.ErrorToken;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.AsyncResult;
@@ -10,7 +8,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import io.walrus.internal.GaveWay;
+import io.walrus.internal.wire.ErrorToken;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;

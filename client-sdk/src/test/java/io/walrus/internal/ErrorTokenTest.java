@@ -26,7 +26,8 @@ final class ErrorTokenTest {
         assertThat(tokensIn("cannot read: " + token + ": try again")).isEmpty();
         assertThat(tokensIn(token + " has no leader: try again")).isEmpty();
         assertThat(tokensIn(token + ":1 is sealed")).isEmpty();
-        assertThat(tokensIn("END 1: the key " + token.mark(2, "x"))).containsExactly(ErrorToken.END);
+        assertThat(tokensIn("END 1: the key " + token.mark(2, "x")))
+                .containsExactly(ErrorToken.END);
     }
 
     /** Each row has what 0.4.0 sends, and what it looks for. */

@@ -148,7 +148,7 @@ import java.util.function.Consumer;
  * @param scrubRate the maximum number of bytes per second that a scrub reads on this node, or eight
  *     times as many while nothing is appended
  * @param objectStore the location of the history of tiered topics, as {@code s3://BUCKET/PREFIX} or
- *     a directory that all nodes share, or empty to use the cluster's store if it has one
+ *     a directory that all nodes share, or empty to use the cluster's object store if it has one
  */
 public record NodeOptions(
         int nodeId,

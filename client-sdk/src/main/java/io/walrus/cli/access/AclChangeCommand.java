@@ -116,7 +116,8 @@ abstract class AclChangeCommand extends PolicyChangeCommand {
                     planToRemove(
                             calls().removals(acls),
                             "removes %s of %s"
-                                    .formatted(counted(acls.size(), "ACL"), String.join(", ", users)));
+                                    .formatted(
+                                            counted(acls.size(), "ACL"), String.join(", ", users)));
             if (plan.existing() == 0) {
                 throw refused(
                         "no ACL matches these options exactly, so nothing was removed; see 'walrus acl list'");
@@ -219,6 +220,4 @@ abstract class AclChangeCommand extends PolicyChangeCommand {
             root().writeLine(AclCommand.table(acls).text());
         }
     }
-
-    
 }

@@ -33,11 +33,11 @@ import java.util.stream.Stream;
  */
 final class BackupCalls implements AutoCloseable {
 
-/** The feature level of compressed backups, extended snapshots, users, ACLs and quotas. */
-static final int SAFEGUARDS_LEVEL = 10;
+    /** The feature level of compressed backups, extended snapshots, users, ACLs and quotas. */
+    static final int SAFEGUARDS_LEVEL = 10;
 
-/** The feature level at which a restore keeps the boundaries inside merged segments. */
-static final int OWNERSHIP_LEVEL = 11;
+    /** The feature level at which a restore keeps the boundaries inside merged segments. */
+    static final int OWNERSHIP_LEVEL = 11;
 
     private static final int THREADS = 32;
 
@@ -115,10 +115,10 @@ static final int OWNERSHIP_LEVEL = 11;
     }
 
     /** Returns whether a reply to CATALOG reports at least a feature level, from 10 up. */
-static boolean hasLevel(JsonObject catalog, int level) {
-// Released nodes report only whether they are at level 10, which is their highest.
-int implied = catalog.getBoolean("compression", false) ? SAFEGUARDS_LEVEL : 0;
-return catalog.getInteger("feature_level", implied) >= level;
+    static boolean hasLevel(JsonObject catalog, int level) {
+        // Released nodes report only whether they are at level 10, which is their highest.
+        int implied = catalog.getBoolean("compression", false) ? SAFEGUARDS_LEVEL : 0;
+        return catalog.getInteger("feature_level", implied) >= level;
     }
 
     /** Returns the name and id of every partition, in the order of their ids. */

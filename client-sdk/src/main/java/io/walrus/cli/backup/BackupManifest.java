@@ -5,7 +5,6 @@ import static io.walrus.cli.output.EntryWriter.counted;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.walrus.cli.output.EntryWriter;
 import io.walrus.internal.Policy;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Partition;
@@ -472,7 +471,8 @@ record BackupManifest(
     String summary() {
         return "%s, %s, %s"
                 .formatted(
-                        counted(topics().size(), "topic"), counted(entries()),
+                        counted(topics().size(), "topic"),
+                        counted(entries()),
                         ByteSize.text(bytes()));
     }
 

@@ -185,6 +185,4 @@ final class PolicyCopy {
                 + " and "
                 + counted(policy.quotas().size(), "quota");
     }
-
-    
 }

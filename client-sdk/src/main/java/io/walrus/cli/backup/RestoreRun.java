@@ -1,7 +1,5 @@
 package io.walrus.cli.backup;
 
-import io.walrus.internal.wire.ErrorToken;
-
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -14,6 +12,7 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
 import io.walrus.internal.LoadBoundary;
+import io.walrus.internal.wire.ErrorToken;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.DumpedHoles;
@@ -132,7 +131,8 @@ final class RestoreRun {
             }
             finish(parts);
         } catch (CliFailure failure) {
-            throw failure.followedBy("The restore is unfinished; run the same command again to resume it, or 'walrus restore --abort' to abandon it");
+            throw failure.followedBy(
+                    "The restore is unfinished; run the same command again to resume it, or 'walrus restore --abort' to abandon it");
         }
         return selected;
     }
@@ -549,8 +549,7 @@ final class RestoreRun {
         for (int at = 0; at < selected.size(); at++) {
             byOldId.put(selected.get(at).id(), renamed.get(at));
         }
-        new KafkaOffsetsRestore(calls, limit, store, streams, byOldId)
-                .run(snapshot, hasSafeguards);
+        new KafkaOffsetsRestore(calls, limit, store, streams, byOldId).run(snapshot, hasSafeguards);
     }
 
     /** A repeated request is refused if the first one succeeded, so the cluster's state decides. */

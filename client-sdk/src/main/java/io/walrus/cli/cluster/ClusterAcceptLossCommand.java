@@ -6,7 +6,6 @@ import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.output.EntryWriter;
 import io.walrus.protocol.LossCommand;
 import io.walrus.report.MissingSegments;
 import java.util.List;
@@ -92,7 +91,8 @@ final class ClusterAcceptLossCommand extends ServerCommand implements Runnable {
             root.note("This was a dry run, so nothing was given up.");
             return;
         }
-        confirmation.require(spec(), "permanently gives up " + counted(request.segmentsMax(), "segment"));
+        confirmation.require(
+                spec(), "permanently gives up " + counted(request.segmentsMax(), "segment"));
         root.note("Gave up " + counted(ask(connection, request).count(), "segment") + ".");
     }
 
@@ -135,6 +135,4 @@ final class ClusterAcceptLossCommand extends ServerCommand implements Runnable {
                 + end
                 + "; later entries reuse the lost offsets, and 'walrus get' may repeat entries";
     }
-
-    
 }

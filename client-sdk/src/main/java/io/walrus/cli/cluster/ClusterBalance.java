@@ -47,9 +47,7 @@ record ClusterBalance(
             left.add("about " + ByteSize.text(pendingBytes) + " to move");
         }
         if (pendingLeaders > 0) {
-            left.add(
-                    counted(pendingLeaders, "leader")
-                            + " to hand over");
+            left.add(counted(pendingLeaders, "leader") + " to hand over");
         }
         return waitingFor.isEmpty()
                 ? "rebalancing, with " + String.join(" and ", left)

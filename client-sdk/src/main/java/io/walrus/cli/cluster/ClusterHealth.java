@@ -243,8 +243,6 @@ record ClusterHealth(
                 .reduce(ReplicaView.of(asked), ReplicaView::plus);
     }
 
-    
-
     private static List<NodeAnswer> askNodes(ServerConnection connection, MetricsReport cluster) {
         Map<Integer, Future<MetricsReport>> asked = new LinkedHashMap<>();
         cluster.nodes().keySet().forEach(id -> asked.put(id, ask(connection, cluster, id)));

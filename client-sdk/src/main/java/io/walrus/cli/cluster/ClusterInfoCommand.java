@@ -1,10 +1,7 @@
 package io.walrus.cli.cluster;
 
-import picocli.CommandLine.Mixin;
-import io.walrus.cli.output.FormatOption;
-
 import io.walrus.cli.command.ServerCommand;
-import io.walrus.cli.output.OutputFormat;
+import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
 import io.walrus.report.HealthReport;
@@ -12,7 +9,7 @@ import io.walrus.report.MetricsReport;
 import io.walrus.report.ReportJson;
 import java.util.List;
 import picocli.CommandLine;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 
 /** {@code walrus cluster info}. */
 @CommandLine.Command(

@@ -1,10 +1,7 @@
 package io.walrus.cli.cluster;
 
-import picocli.CommandLine.Mixin;
-import io.walrus.cli.output.FormatOption;
-
 import io.walrus.cli.command.ServerCommand;
-import io.walrus.cli.output.OutputFormat;
+import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.TextTable;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.MetricsReport.NodeUsage;
@@ -17,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import picocli.CommandLine;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 
 /** {@code walrus cluster nodes}. */
 @CommandLine.Command(

@@ -1,11 +1,10 @@
 package io.walrus.cli.cluster;
 
-import io.walrus.internal.wire.ErrorToken;
-
 import io.vertx.core.json.JsonArray;
 import io.walrus.cli.cluster.ClusterHealth.NodeAnswer;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicStates;
+import io.walrus.internal.wire.ErrorToken;
 import io.walrus.protocol.HealthCode;
 import io.walrus.report.HealthReport;
 import io.walrus.report.HealthReport.Reason;
@@ -120,15 +119,24 @@ final class EarlierReleaseHealth {
 
     private void checkNode(NodeAnswer node) {
         MetricsReport.Stalled stalled = node.view().stalled();
-for (MetricsReport.Stall stall : stalled.longest()) {
-boolean isSeal = List.of("seal", "rollover").contains(stall.operation());
-addStall(isSeal ? HealthCode.SEAL_STALLED : HealthCode.COPY_STALLED, node.id(), "the %s of segment %d of %s has made no progress for %d s (%s)".formatted(stall.operation(), stall.segment(), stall.topic(), stall.millis() / 1_000, stall.cause()));
-}
-int more = stalled.count() - stalled.longest().size();
-if (more > 0) {
-String subject = more == 1 ? "1 more segment is" : more + " more segments are";
-addStall(HealthCode.COPY_STALLED, node.id(), subject + " stalled");
-}
+        for (MetricsReport.Stall stall : stalled.longest()) {
+            boolean isSeal = List.of("seal", "rollover").contains(stall.operation());
+            addStall(
+                    isSeal ? HealthCode.SEAL_STALLED : HealthCode.COPY_STALLED,
+                    node.id(),
+                    "the %s of segment %d of %s has made no progress for %d s (%s)"
+                            .formatted(
+                                    stall.operation(),
+                                    stall.segment(),
+                                    stall.topic(),
+                                    stall.millis() / 1_000,
+                                    stall.cause()));
+        }
+        int more = stalled.count() - stalled.longest().size();
+        if (more > 0) {
+            String subject = more == 1 ? "1 more segment is" : more + " more segments are";
+            addStall(HealthCode.COPY_STALLED, node.id(), subject + " stalled");
+        }
         if (node.view().host().diskFull().orElse(false)) {
             add(
                     HealthCode.DISK_FULL,
@@ -139,7 +147,7 @@ addStall(HealthCode.COPY_STALLED, node.id(), subject + " stalled");
     }
 
     private void addStall(HealthCode code, int node, String stall) {
-add(code, node, "On node %d, %s. The node's log has the cause.".formatted(node, stall));
+        add(code, node, "On node %d, %s. The node's log has the cause.".formatted(node, stall));
     }
 
     private void add(HealthCode code, int node, String message) {

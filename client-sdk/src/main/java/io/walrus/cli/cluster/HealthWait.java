@@ -2,7 +2,6 @@ package io.walrus.cli.cluster;
 
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
-import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.HealthCode;
 import io.walrus.report.MetricsReport;
 import java.time.Duration;
@@ -13,7 +12,6 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -147,8 +145,6 @@ final class HealthWait {
         }
         return Optional.empty();
     }
-
-    
 
     /** No wait can make a cluster redundant that is not set up to be. */
     private static String conclusion(MetricsReport cluster) {

@@ -1,16 +1,12 @@
 package io.walrus.cli.cluster;
 
-import java.util.OptionalLong;
-
-import io.walrus.internal.wire.ErrorToken;
-
 import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
+import io.walrus.internal.wire.ErrorToken;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.OptionalLong;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -25,8 +21,6 @@ import picocli.CommandLine.Option;
                     + " The command waits until this is done."
         })
 public final class NodeLeaveCommand extends ServerCommand implements Runnable {
-
-    
 
     /** For each segment; the next try resumes its copy. */
     private static final int FAILURES_MAX = 5;
@@ -52,8 +46,9 @@ public final class NodeLeaveCommand extends ServerCommand implements Runnable {
         int failures = 0;
         while (connection.ask(new Command.Leave(force)) instanceof Reply.Err err) {
             OptionalLong failed = ErrorToken.COPY_FAILED.numberIn(err.message());
-OptionalLong segments = failed.isPresent() ? failed : ErrorToken.SEGMENTS_LEFT.numberIn(err.message());
-if (segments.isEmpty()) {
+            OptionalLong segments =
+                    failed.isPresent() ? failed : ErrorToken.SEGMENTS_LEFT.numberIn(err.message());
+            if (segments.isEmpty()) {
                 throw ServerConnection.refused(err);
             }
             if (segments.getAsLong() != left) {

@@ -188,7 +188,8 @@ public final class ServerConnection implements AutoCloseable {
 
     public static CliFailure refused(Reply.Err err) {
         return new CliFailure(
-                err.code(), "ERR " + err.code() + " " + FailureWording.withoutRequest(err.message()));
+                err.code(),
+                "ERR " + err.code() + " " + FailureWording.withoutRequest(err.message()));
     }
 
     public static <T> T await(Future<T> future) {

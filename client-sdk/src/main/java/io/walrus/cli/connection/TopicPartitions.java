@@ -28,8 +28,6 @@ public record TopicPartitions(String name, TopicState state) {
         return name.indexOf('@') < 0 ? null : Partition.of(name).index();
     }
 
-    
-
     public int count() {
         return numberIn(name) == null ? Math.max(1, state.partitions()) : 1;
     }

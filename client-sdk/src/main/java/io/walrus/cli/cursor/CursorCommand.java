@@ -1,11 +1,10 @@
 package io.walrus.cli.cursor;
 
-import io.walrus.client.Place;
-import io.walrus.cli.connection.TopicStates;
-import io.walrus.cli.connection.TopicPartitions;
-import io.walrus.cli.connection.ServerConnection;
-
 import io.walrus.cli.command.Subcommand;
+import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.connection.TopicStates;
+import io.walrus.client.Place;
 import picocli.CommandLine;
 
 /** {@code walrus cursor …}: the named cursors of a topic, and its shared one. */
@@ -20,9 +19,10 @@ import picocli.CommandLine;
         })
 public final class CursorCommand extends Subcommand.Parent {
 
-/** Returns the note that a cursor has moved in one partition. */
-static String moved(ServerConnection connection, TopicPartitions all, String partition, Place to) {
-String position = TopicStates.position(connection, partition, to);
-return "OK " + (all.isSeveral() ? partition + " " : "") + position;
-}
+    /** Returns the note that a cursor has moved in one partition. */
+    static String moved(
+            ServerConnection connection, TopicPartitions all, String partition, Place to) {
+        String position = TopicStates.position(connection, partition, to);
+        return "OK " + (all.isSeveral() ? partition + " " : "") + position;
+    }
 }

@@ -35,7 +35,7 @@ final class CursorListCommand extends ServerCommand implements Runnable {
     private static final String MISSED = "missed";
     private static final String BEHIND = "behind";
     private static final String PARTITION = "partition";
-private static final String POSITION = "position";
+    private static final String POSITION = "position";
 
     @Parameters(paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
@@ -114,10 +114,10 @@ private static final String POSITION = "position";
     }
 
     private static Place placeOf(JsonObject at) {
-return new Place(at.getInteger("segment"), at.getLong("offset"));
-}
+        return new Place(at.getInteger("segment"), at.getLong("offset"));
+    }
 
-private static JsonObject summed(List<JsonObject> places) {
+    private static JsonObject summed(List<JsonObject> places) {
         var sums =
                 new JsonObject()
                         .put(BEHIND, places.stream().mapToLong(at -> at.getLong(BEHIND)).sum());
@@ -126,24 +126,28 @@ private static JsonObject summed(List<JsonObject> places) {
                 .put("partitions", new JsonArray(places));
     }
 
-    private static String table(ServerConnection connection, TopicPartitions partitions, Map<String, List<JsonObject>> cursors) {
+    private static String table(
+            ServerConnection connection,
+            TopicPartitions partitions,
+            Map<String, List<JsonObject>> cursors) {
         List<String> columns = new ArrayList<>(List.of("segment", "offset", BEHIND));
         if (partitions.isSeveral()) {
             columns.add(0, PARTITION);
         }
         List<JsonObject> all = cursors.values().stream().flatMap(List::stream).toList();
-if (all.stream().anyMatch(at -> at.containsKey(MISSED))) {
-columns.add(MISSED);
-}
-// OFFSET is the topic offset only in segment 1. Scripts rely on the earlier columns.
-if (partitions.supportsRecords() && all.stream().anyMatch(at -> placeOf(at).segment() > 1)) {
-columns.add(POSITION);
-List<String> names = partitions.names();
-for (JsonObject at : all) {
-String partition = names.get(at.getInteger(PARTITION, 0));
-at.put(POSITION, TopicStates.position(connection, partition, placeOf(at)));
-}
-}
+        if (all.stream().anyMatch(at -> at.containsKey(MISSED))) {
+            columns.add(MISSED);
+        }
+        // OFFSET is the topic offset only in segment 1. Scripts rely on the earlier columns.
+        if (partitions.supportsRecords()
+                && all.stream().anyMatch(at -> placeOf(at).segment() > 1)) {
+            columns.add(POSITION);
+            List<String> names = partitions.names();
+            for (JsonObject at : all) {
+                String partition = names.get(at.getInteger(PARTITION, 0));
+                at.put(POSITION, TopicStates.position(connection, partition, placeOf(at)));
+            }
+        }
         TextTable table = new TextTable().words("CURSOR");
         columns.forEach(column -> table.numbers(column.toUpperCase(Locale.ROOT)));
         cursors.forEach(

@@ -1,9 +1,8 @@
 package io.walrus.cli.cursor;
 
-import io.walrus.cli.input.Limits;
-
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
+import io.walrus.cli.input.Limits;
 import io.walrus.protocol.Command;
 import picocli.CommandLine;
 import picocli.CommandLine.Parameters;

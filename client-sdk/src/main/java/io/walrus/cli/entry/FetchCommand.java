@@ -1,6 +1,5 @@
 package io.walrus.cli.entry;
 
-
 import io.walrus.cli.command.OutputOptions;
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.ServerCommand;

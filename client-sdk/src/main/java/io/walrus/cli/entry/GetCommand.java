@@ -7,7 +7,6 @@ import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
-import io.walrus.cli.input.DurationConverter;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.client.Place;
@@ -17,7 +16,6 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -174,7 +172,10 @@ public final class GetCommand extends ServerCommand implements Runnable {
      * idle for too long.
      */
     private boolean waitForMore(ServerConnection connection, String name) {
-        long leftMillis = follow.untilIdle == null ? Long.MAX_VALUE : follow.untilIdle.toMillis() - idleMillis;
+        long leftMillis =
+                follow.untilIdle == null
+                        ? Long.MAX_VALUE
+                        : follow.untilIdle.toMillis() - idleMillis;
         if (leftMillis <= 0) {
             return false;
         }

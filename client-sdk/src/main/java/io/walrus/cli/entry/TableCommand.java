@@ -7,7 +7,6 @@ import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
-import io.walrus.cli.input.DurationConverter;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryField;
 import io.walrus.cli.output.EntryLine;
@@ -18,7 +17,6 @@ import io.walrus.client.TableViewOptions;
 import io.walrus.client.WalrusClientException;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -28,7 +26,6 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code walrus table TOPIC [KEY]}: prints a {@link TableView}. */

@@ -70,8 +70,8 @@ final class GroupMoveCommand extends ServerCommand implements Runnable {
     private void moveWorkQueue(ServerConnection connection, PlaceParser place) {
         for (Step step : plan(connection, place)) {
             String from = TopicStates.position(connection, step.partition(), step.from());
-String to = TopicStates.position(connection, step.partition(), step.to());
-String what =
+            String to = TopicStates.position(connection, step.partition(), step.to());
+            String what =
                     "group %s of %s from %s to %s"
                             .formatted(group.name(), step.partition(), from, to);
             if (isTrial) {

@@ -1,11 +1,10 @@
 package io.walrus.cli.group;
 
-import io.walrus.cli.input.Limits;
-
 import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.input.Limits;
 import io.walrus.client.TopicGroup;
 import io.walrus.protocol.GroupCommand;
 import picocli.CommandLine;

@@ -1,7 +1,6 @@
 package io.walrus.cli.input;
 
 import java.util.function.Supplier;
-
 import picocli.CommandLine;
 
 /** Reports invalid arguments as usage errors, in the same way everywhere. */
@@ -9,14 +8,14 @@ public final class Limits {
 
     private Limits() {}
 
-/** Builds a value that validates its arguments. The prefix starts the usage error. */
-public static <T> T checked(CommandLine command, String prefix, Supplier<T> value) {
-try {
-return value.get();
-} catch (IllegalArgumentException invalid) {
-throw new CommandLine.ParameterException(command, prefix + invalid.getMessage());
-}
-}
+    /** Builds a value that validates its arguments. The prefix starts the usage error. */
+    public static <T> T checked(CommandLine command, String prefix, Supplier<T> value) {
+        try {
+            return value.get();
+        } catch (IllegalArgumentException invalid) {
+            throw new CommandLine.ParameterException(command, prefix + invalid.getMessage());
+        }
+    }
 
     /** Throws the usage error that a number outside of its limits is. */
     public static void check(CommandLine command, String name, long value, long min, long max) {

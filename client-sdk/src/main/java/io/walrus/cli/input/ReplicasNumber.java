@@ -1,9 +1,7 @@
 package io.walrus.cli.input;
 
 import io.walrus.protocol.Command;
-import java.util.function.Supplier;
 import picocli.CommandLine;
-import picocli.CommandLine.ParameterException;
 
 /** A number of replicas as it was typed. */
 public final class ReplicasNumber {
@@ -14,7 +12,9 @@ public final class ReplicasNumber {
 
     /** 0 or {@code as-cluster}: as many as the cluster says. */
     public static Command.Replicas forTopic(CommandLine command, String topic, String typed) {
-        return Limits.checked(command, "",
+        return Limits.checked(
+                command,
+                "",
                 () -> new Command.Replicas(topic, typed.equals(AS_CLUSTER) ? 0 : number(typed)));
     }
 
@@ -30,8 +30,6 @@ public final class ReplicasNumber {
                     "the number of replicas must be an integer, got " + typed);
         }
     }
-
-    
 
     /** What comes of it, for a person. */
     public static String next(Command.Replicas set) {

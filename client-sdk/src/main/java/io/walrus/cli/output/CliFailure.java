@@ -1,8 +1,7 @@
 package io.walrus.cli.output;
 
-import io.walrus.protocol.ErrorCode;
-
 import io.walrus.client.WalrusClientException;
+import io.walrus.protocol.ErrorCode;
 import java.io.IOException;
 
 /** Ends a command with one line for a person and an exit code for a script. */
@@ -13,25 +12,27 @@ public final class CliFailure extends RuntimeException {
     /** As Linux and macOS call it. */
     private static final String BROKEN_PIPE = "Broken pipe";
 
-    private static final CliFailure READER_GONE = new CliFailure(ExitCode.REFUSED, "cannot write to standard output: the pipe was closed");
+    private static final CliFailure READER_GONE =
+            new CliFailure(
+                    ExitCode.REFUSED, "cannot write to standard output: the pipe was closed");
 
-private final int exitCode;
-private final boolean isTemporary;
+    private final int exitCode;
+    private final boolean isTemporary;
 
-public CliFailure(int exitCode, String message) {
-this(exitCode, exitCode == ExitCode.UNREACHABLE, message);
-}
+    public CliFailure(int exitCode, String message) {
+        this(exitCode, exitCode == ExitCode.UNREACHABLE, message);
+    }
 
-/** A node has refused a request with this code. */
-public CliFailure(ErrorCode code, String message) {
-this(ExitCode.REFUSED, code.mayRetry(), message);
-}
+    /** A node has refused a request with this code. */
+    public CliFailure(ErrorCode code, String message) {
+        this(ExitCode.REFUSED, code.mayRetry(), message);
+    }
 
-private CliFailure(int exitCode, boolean isTemporary, String message) {
-super(FailureWording.inCommands(message), null, false, false);
-this.exitCode = exitCode;
-this.isTemporary = isTemporary;
-}
+    private CliFailure(int exitCode, boolean isTemporary, String message) {
+        super(FailureWording.inCommands(message), null, false, false);
+        this.exitCode = exitCode;
+        this.isTemporary = isTemporary;
+    }
 
     public static CliFailure of(WalrusClientException failure) {
         return of("", failure);
@@ -40,7 +41,10 @@ this.isTemporary = isTemporary;
     public static CliFailure of(String before, WalrusClientException failure) {
         String error = FailureWording.withoutRequest(String.valueOf(failure.protocolMessage()));
         return switch (failure.kind()) {
-            case REFUSED -> new CliFailure(failure.errorCode().orElse(ErrorCode.UNRECOGNISED), before + "ERR " + error);
+            case REFUSED ->
+                    new CliFailure(
+                            failure.errorCode().orElse(ErrorCode.UNRECOGNISED),
+                            before + "ERR " + error);
             case INVALID, MALFORMED -> new CliFailure(ExitCode.REFUSED, before + error);
             case CANNOT_CONNECT, INTERRUPTED, CONNECTION_LOST, TIMED_OUT, OVERLOADED, CLOSED ->
                     new CliFailure(ExitCode.UNREACHABLE, before + error);
@@ -59,19 +63,19 @@ this.isTemporary = isTemporary;
     /** Whether the reader of the output has seen enough, as {@code head} has. */
     public boolean isReaderGone() {
         return READER_GONE.equals(this);
-}
+    }
 
-/** Whether no node was reachable, or one has refused with a retriable code. */
-public boolean isTemporary() {
-return isTemporary;
-}
+    /** Whether no node was reachable, or one has refused with a retriable code. */
+    public boolean isTemporary() {
+        return isTemporary;
+    }
 
     /** Returns the same failure with another sentence after its message. */
-public CliFailure followedBy(String sentence) {
-return new CliFailure(exitCode, isTemporary, getMessage() + ". " + sentence);
-}
+    public CliFailure followedBy(String sentence) {
+        return new CliFailure(exitCode, isTemporary, getMessage() + ". " + sentence);
+    }
 
-public int exitCode() {
+    public int exitCode() {
         return exitCode;
     }
 }

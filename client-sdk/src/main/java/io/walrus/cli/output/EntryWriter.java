@@ -57,10 +57,10 @@ public final class EntryWriter {
     /** Formats a number of entries for a message, such as "1 entry" or "1,000 entries". */
     public static String counted(long entries) {
         return entries == 1 ? "1 entry" : "%,d entries".formatted(entries);
-}
+    }
 
-/** Likewise, for a noun with a regular plural. */
-public static String counted(long count, String noun) {
-return "%,d %s%s".formatted(count, noun, count == 1 ? "" : "s");
-}
+    /** Likewise, for a noun with a regular plural. */
+    public static String counted(long count, String noun) {
+        return "%,d %s%s".formatted(count, noun, count == 1 ? "" : "s");
+    }
 }

@@ -1,12 +1,11 @@
 package io.walrus.cli.topic;
 
-import io.walrus.cli.input.Limits;
-
 import io.walrus.cli.command.ChangeOptions;
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.input.Limits;
 import io.walrus.protocol.Command;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -37,13 +36,12 @@ final class TopicReadsCommand extends ServerCommand implements Runnable {
     @Override
     public void run() {
         String name = WalrusCommand.topic(commandLine(), topic);
-        Command.Reads change = Limits.checked(commandLine(), "", () -> new Command.Reads(name, rule));
+        Command.Reads change =
+                Limits.checked(commandLine(), "", () -> new Command.Reads(name, rule));
         ServerConnection connection = connect();
         if (review.allows(root(), Preview.of(connection, change))) {
             connection.call(change);
             root().note("OK");
         }
     }
-
-    
 }

@@ -48,7 +48,8 @@ public enum ErrorToken {
             Pattern.compile(
                     Arrays.stream(values())
                             .map(ErrorToken::name)
-                            .collect(Collectors.joining("|", "\\G(", ")(?: (\\d{1,18}))?:(?: |$)")));
+                            .collect(
+                                    Collectors.joining("|", "\\G(", ")(?: (\\d{1,18}))?:(?: |$)")));
 
     private final Optional<Pattern> releasedPhrase;
 

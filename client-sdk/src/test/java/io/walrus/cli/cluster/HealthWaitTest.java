@@ -1,17 +1,15 @@
 package io.walrus.cli.cluster;
 
-import org.jspecify.annotations.Nullable;
-import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
-import io.walrus.cli.output.ExitCode;
-import io.walrus.cli.connection.ServerConnection;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.ExitCode;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.HealthCode;
+import io.walrus.protocol.Reply;
 import io.walrus.report.HealthReport;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.ReportJson;
@@ -21,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -92,13 +91,13 @@ final class HealthWaitTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        ", cannot connect, 60000", "BUSY, later, 60000", "UNAUTHORIZED, no, 0"
-    })
+    @CsvSource({", cannot connect, 60000", "BUSY, later, 60000", "UNAUTHORIZED, no, 0"})
     void onlyTemporaryFailuresAreRetried(@Nullable ErrorCode code, String message, long endMillis) {
         Supplier<ClusterHealth> failing =
                 () -> {
-                    throw code == null ? new CliFailure(ExitCode.UNREACHABLE, message) : ServerConnection.refused(new Reply.Err(code, message));
+                    throw code == null
+                            ? new CliFailure(ExitCode.UNREACHABLE, message)
+                            : ServerConnection.refused(new Reply.Err(code, message));
                 };
 
         assertThatThrownBy(() -> run(failing)).hasMessageContaining(message);

@@ -70,33 +70,53 @@ class SourceRulesTest {
 
     private static final String SEARCH = "\\.(contains|startsWith|endsWith|matches|indexOf)\\(";
 
-/** A search in a message, or for a phrase in any text. */
-private static final Pattern READS_MESSAGE = Pattern.compile(String.join("|",
-"essage(\\(\\))?\\)?\\s*" + SEARCH + "(?!')",
-"essage\\(\\)\\)?\\s*\\.equals\\([\"A-Z]",
-"\\.(matcher|equals)\\(\\s*[\\w.(]*essage\\(\\)",
-SEARCH + "\\s*\"[\\w ]*[a-z] "));
+    /** A search in a message, or for a phrase in any text. */
+    private static final Pattern READS_MESSAGE =
+            Pattern.compile(
+                    String.join(
+                            "|",
+                            "essage(\\(\\))?\\)?\\s*" + SEARCH + "(?!')",
+                            "essage\\(\\)\\)?\\s*\\.equals\\([\"A-Z]",
+                            "\\.(matcher|equals)\\(\\s*[\\w.(]*essage\\(\\)",
+                            SEARCH + "\\s*\"[\\w ]*[a-z] "));
 
-private static final List<String> MAY_READ_MESSAGES = List.of(
-// These hold the phrases of released nodes. The metadata module cannot use the client's.
-"ErrorToken", "PortException",
-// These read messages of the operating system, the JDK or a library.
-"CliFailure", "ClientCertificates", "ConnectReason", "EntryLineParser", "FullDisk", "OutOfMemoryExit", "RaftMessages", "S3Errors", "ScramExchange", "Shortage", "StartFailure", "TlsFiles", "TlsSettings", "Uring",
-// This compares a handler's failure with a constant of the API.
-"GroupWorker",
-// These only choose the words of another message.
-"ObjectStoreCheck", "OptionsText");
+    private static final List<String> MAY_READ_MESSAGES =
+            List.of(
+                    // These hold the phrases of released nodes. The metadata module cannot use the
+                    // client's.
+                    "ErrorToken",
+                    "PortException",
+                    // These read messages of the operating system, the JDK or a library.
+                    "CliFailure",
+                    "ClientCertificates",
+                    "ConnectReason",
+                    "EntryLineParser",
+                    "FullDisk",
+                    "OutOfMemoryExit",
+                    "RaftMessages",
+                    "S3Errors",
+                    "ScramExchange",
+                    "Shortage",
+                    "StartFailure",
+                    "TlsFiles",
+                    "TlsSettings",
+                    "Uring",
+                    // This compares a handler's failure with a constant of the API.
+                    "GroupWorker",
+                    // These only choose the words of another message.
+                    "ObjectStoreCheck",
+                    "OptionsText");
 
-@Test
-void programsDoNotReadSentences() throws IOException {
-assertThat(violations("production", (file, text) -> READS_MESSAGE.matcher(text).find()))
-.as("classes that match on a message; use a type or an ErrorToken instead")
-.map(file -> Path.of(file).getFileName().toString().replace(".java", ""))
-.hasSameElementsAs(MAY_READ_MESSAGES);
-}
+    @Test
+    void programsDoNotReadSentences() throws IOException {
+        assertThat(violations("production", (file, text) -> READS_MESSAGE.matcher(text).find()))
+                .as("classes that match on a message; use a type or an ErrorToken instead")
+                .map(file -> Path.of(file).getFileName().toString().replace(".java", ""))
+                .hasSameElementsAs(MAY_READ_MESSAGES);
+    }
 
-@Test
-void everyPackageIsDescribed() throws IOException {
+    @Test
+    void everyPackageIsDescribed() throws IOException {
         var undescribed = new ArrayList<Path>();
         for (Path file : sources("production")) {
             if (file.endsWith("module-info.java")) {

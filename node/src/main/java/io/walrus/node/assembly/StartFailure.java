@@ -24,7 +24,7 @@ public final class StartFailure {
     public static String explain(Throwable failure, NodeOptions options) {
         if (causeOf(failure, SecondClusterException.class)
                 instanceof SecondClusterException second) {
-            return "%s. Start it with --join %s to join as a new store; you do not need to empty %s first"
+            return "%s. Start it with --join %s to join with a new store id; you do not need to empty %s first"
                     .formatted(second.getMessage(), second.memberAddress(), options.directory());
         }
         if (causeOf(failure, MetadataStartException.class)

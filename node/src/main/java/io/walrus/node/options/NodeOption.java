@@ -372,7 +372,7 @@ public enum NodeOption {
                             Kind.TEXT,
                             "",
                             "Location of the history of tiered topics: s3://BUCKET/PREFIX, or a directory that all nodes share")
-                    .unset("the cluster's store, if it has one")
+                    .unset("the cluster's object store, if it has one")
                     .flag("LOCATION", "--object-store")),
     SEGMENT_ENTRIES_MAX(
             row(

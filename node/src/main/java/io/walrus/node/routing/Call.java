@@ -1,8 +1,6 @@
 package io.walrus.node.routing;
 
 import io.walrus.internal.wire.ErrorToken;
-
-import io.walrus.internal.GaveWay;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.peer.Lane;
@@ -105,7 +103,9 @@ public final class Call<T> {
                     } else {
                         unreserved
                                 .answer()
-                                .refuse(refusal.withMessage(ErrorToken.GAVE_WAY.mark(refusal.message())));
+                                .refuse(
+                                        refusal.withMessage(
+                                                ErrorToken.GAVE_WAY.mark(refusal.message())));
                     }
                 });
     }

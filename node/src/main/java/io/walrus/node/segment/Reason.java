@@ -4,8 +4,8 @@ import io.walrus.protocol.ErrorCode;
 
 /**
  * Why a request was refused, where several outcomes share one error code. The wire carries only the
- * code and, for a few reasons, a token. This is the one place that maps a reason to its code, and {@link Refusals#reasonOf} is the one
- * place that infers a reason from another node's reply.
+ * code and, for a few reasons, a token. This is the one place that maps a reason to its code, and
+ * {@link Refusals#reasonOf} is the one place that infers a reason from another node's reply.
  */
 public enum Reason {
     /** This node is not, or no longer, the leader or the coordinator that has to answer. */

@@ -1,7 +1,6 @@
 package io.walrus.node.segment;
 
 import io.walrus.internal.wire.ErrorToken;
-
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RefusalCode;
@@ -22,8 +21,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Turns failures and other nodes' errors into typed refusals, and those into replies. */
 public final class Refusals {
-
-    
 
     private Refusals() {}
 
@@ -84,7 +81,9 @@ public final class Refusals {
                 if (ErrorToken.DOWNLOADING.isIn(reply.message())) {
                     yield Reason.DOWNLOADING;
                 }
-                yield ErrorToken.COPYING.isIn(reply.message()) ? Reason.COPYING : Reason.PEER_UNAVAILABLE;
+                yield ErrorToken.COPYING.isIn(reply.message())
+                        ? Reason.COPYING
+                        : Reason.PEER_UNAVAILABLE;
             }
             default -> null;
         };
@@ -93,7 +92,10 @@ public final class Refusals {
     /** The refusal of a replica whose copy continues. Its text changes as the copy advances. */
     public static RefusedException copying(int node, StoredSegment segment, long copied) {
         return Reason.COPYING.refusal(
-                ErrorToken.COPYING.mark(copied, "node %d is copying %s and has %d entries so far; try again".formatted(node, segment, copied)));
+                ErrorToken.COPYING.mark(
+                        copied,
+                        "node %d is copying %s and has %d entries so far; try again"
+                                .formatted(node, segment, copied)));
     }
 
     /** Succeeds once this node's view includes every change that was made before the call. */

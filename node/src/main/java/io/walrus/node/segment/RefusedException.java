@@ -1,7 +1,6 @@
 package io.walrus.node.segment;
 
 import io.walrus.internal.wire.ErrorToken;
-
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import org.jspecify.annotations.Nullable;
@@ -55,11 +54,11 @@ public class RefusedException extends RuntimeException {
     }
 
     /** Returns the same refusal as that of another node, which its message then names. */
-public RefusedException ofNode(int node) {
-return withMessage(ErrorToken.withContext("node " + node + " answered: ", message()));
-}
+    public RefusedException ofNode(int node) {
+        return withMessage(ErrorToken.withContext("node " + node + " answered: ", message()));
+    }
 
-/** Returns the error as clients and other nodes receive it. */
+    /** Returns the error as clients and other nodes receive it. */
     public Reply.Err reply() {
         return reply;
     }

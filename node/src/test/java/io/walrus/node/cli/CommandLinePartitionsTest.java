@@ -311,7 +311,8 @@ class CommandLinePartitionsTest {
     void cursorsGroupsAndTrimApplyToEveryPartition() {
         fill("moved");
 
-        assertThat(run("cursor commit moved@1 audit offset:1").succeeded().err()).isEqualTo("OK offset:1\n");
+        assertThat(run("cursor commit moved@1 audit offset:1").succeeded().err())
+                .isEqualTo("OK offset:1\n");
         assertThat(run("cursor list moved").rows())
                 .containsExactly(
                         "CURSOR PARTITION SEGMENT OFFSET BEHIND",

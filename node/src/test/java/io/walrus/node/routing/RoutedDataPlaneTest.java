@@ -1,6 +1,5 @@
 package io.walrus.node.routing;
 
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -143,16 +142,17 @@ final class RoutedDataPlaneTest {
 
         assertThat(new RefusedException(copying).is(Reason.COPYING)).isTrue();
         assertThat(new RefusedException(other).is(Reason.PEER_UNAVAILABLE)).isTrue();
-}
+    }
 
-@Test
-void rewordedReplyKeepsItsReasonWhenItIsPassedOn() {
-for (Reason reason : List.of(Reason.COPYING, Reason.DOWNLOADING, Reason.STORE_UNAVAILABLE)) {
-var received = new RefusedException(ErrorCode.NO_LEADER, reason + ": other words");
+    @Test
+    void rewordedReplyKeepsItsReasonWhenItIsPassedOn() {
+        for (Reason reason :
+                List.of(Reason.COPYING, Reason.DOWNLOADING, Reason.STORE_UNAVAILABLE)) {
+            var received = new RefusedException(ErrorCode.NO_LEADER, reason + ": other words");
 
-assertThat(new RefusedException(received.ofNode(2).reply()).is(reason)).isTrue();
-}
-}
+            assertThat(new RefusedException(received.ofNode(2).reply()).is(reason)).isTrue();
+        }
+    }
 
     private void serve(NetSocket socket) {
         var parser = new RequestParser(FrameParser.FRAME_BYTES_MAX);

@@ -1,9 +1,8 @@
 package io.walrus.node.adapter.membership;
 
-import io.walrus.internal.wire.ErrorToken;
-
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
+import io.walrus.internal.wire.ErrorToken;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.Outcome;
@@ -236,11 +235,13 @@ public final class RaftMembershipChanges implements MembershipChanges {
     }
 
     private Reply stillCopying(Throwable late) {
-boolean hasFailed = !(late instanceof TimeoutException);
-long left = plane.segmentsToCopy();
-String text = "node %s still has to copy %s segments to others%s; it no longer leads any topics. Run 'walrus node leave' again to resume".formatted(nodeId, left, hasFailed ? " (" + late.getMessage() + ")" : "");
-ErrorToken token = hasFailed ? ErrorToken.COPY_FAILED : ErrorToken.SEGMENTS_LEFT;
-return Reason.UNFINISHED.refusal(token.mark(left, text)).reply();
+        boolean hasFailed = !(late instanceof TimeoutException);
+        long left = plane.segmentsToCopy();
+        String text =
+                "node %s still has to copy %s segments to others%s; it no longer leads any topics. Run 'walrus node leave' again to resume"
+                        .formatted(nodeId, left, hasFailed ? " (" + late.getMessage() + ")" : "");
+        ErrorToken token = hasFailed ? ErrorToken.COPY_FAILED : ErrorToken.SEGMENTS_LEFT;
+        return Reason.UNFINISHED.refusal(token.mark(left, text)).reply();
     }
 
     @Override

@@ -100,9 +100,9 @@ public final class BackupReads {
         }
         var json = new JsonObject().put("cluster", cluster).put("partitions", page);
         json.put("feature_level", view.featureLevel());
-// The command line of 0.4.0 reads this key instead.
-json.put("compression", view.featureLevel() >= FeatureLevel.SAFEGUARDS);
-        
+        // The command line of 0.4.0 reads this key instead.
+        json.put("compression", view.featureLevel() >= FeatureLevel.SAFEGUARDS);
+
         if (!view.access().equals(AccessPolicy.NONE)) {
             json.put("policy", true);
         }

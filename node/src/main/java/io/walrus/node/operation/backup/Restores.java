@@ -422,8 +422,7 @@ public final class Restores implements MaintainedPart {
     }
 
     private static <T> CompletionStage<T> refusedBy(int node, RefusedException refusal) {
-        return CompletableFuture.failedStage(
-                refusal.ofNode(node));
+        return CompletableFuture.failedStage(refusal.ofNode(node));
     }
 
     private CompletionStage<ClusterMetadata> upToDate() {

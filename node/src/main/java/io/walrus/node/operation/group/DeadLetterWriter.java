@@ -1,8 +1,7 @@
 package io.walrus.node.operation.group;
 
-import io.walrus.internal.wire.ErrorToken;
-
 import io.walrus.client.DeadLetter;
+import io.walrus.internal.wire.ErrorToken;
 import io.walrus.node.operation.group.GroupChange.Kind;
 import io.walrus.node.operation.group.PlaceReader.Found;
 import io.walrus.node.segment.Refusals;
@@ -31,8 +30,6 @@ final class DeadLetterWriter {
 
     /** Entries that find the queue full are tried again later. */
     static final int WAITING_MAX = 20_000;
-
-    
 
     /**
      * An entry that waits for its letter. It is left alone if its claim ends meanwhile.

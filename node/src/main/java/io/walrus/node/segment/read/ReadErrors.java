@@ -1,7 +1,6 @@
 package io.walrus.node.segment.read;
 
 import io.walrus.internal.wire.ErrorToken;
-
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
@@ -12,7 +11,6 @@ import io.walrus.metadata.TopicName;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.engine.SegmentStateException;
-import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.storage.read.DamagedBlockException;
 import io.walrus.node.task.Failures;
 import io.walrus.protocol.ErrorCode;
@@ -81,7 +79,9 @@ public final class ReadErrors {
         // Unfolding needs the store, so the node must leave the retry to the client.
         return new Reply.Err(
                 Reason.STORE_UNAVAILABLE.code(),
-                ErrorToken.STORE_UNAVAILABLE.mark("segment %d of %s is being unfolded, because a part of it in the object store is unavailable; try again".formatted(segment.number(), segment.topic())));
+                ErrorToken.STORE_UNAVAILABLE.mark(
+                        "segment %d of %s is being unfolded, because a part of it in the object store is unavailable; try again"
+                                .formatted(segment.number(), segment.topic())));
     }
 
     /** Explains why a read of a merged segment has failed, whose object is marked as missing. */

@@ -223,8 +223,7 @@ final class ReplicaLinks {
     }
 
     private static RefusedException refusedBy(int node, Reply.Err err) {
-        return new RefusedException(err)
-                .ofNode(node);
+        return new RefusedException(err).ofNode(node);
     }
 
     /** The cause of a failure, unless it is a missing reply, which is logged here once per node. */

@@ -175,11 +175,10 @@ public final class DataDirectory {
                 stamp.map(by -> "the log of " + describe(by.clusterId(), by.nodeId(), by.storeId()))
                         .orElse("a log without a stamp");
         String keepLog =
-                "move %s elsewhere and start with --join HOST:RAFTPORT to join as a new store that keeps the entries"
+                "move %s elsewhere and start with --join HOST:RAFTPORT to join with a new store id and keep the entries"
                         .formatted(metadata);
         String startEmpty =
-                "start with an empty data directory and --join HOST:RAFTPORT to join as a new"
-                        + " store";
+                "start with an empty data directory and --join HOST:RAFTPORT to join with a new store id";
         String text =
                 switch (verdict) {
                     case LOG_MISSING ->

@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ColdReadException extends RuntimeException {
 
-    
-
     private static final long serialVersionUID = 1L;
 
     /** A read needs three downloads, unless it crosses holes or loses a range to other readers. */
@@ -31,7 +29,8 @@ public final class ColdReadException extends RuntimeException {
 
     static ColdReadException downloading(StoredSegment segment, CompletionStage<Void> download) {
         return new ColdReadException(
-                segment + " is being downloaded from the object store; try again", Optional.of(download));
+                segment + " is being downloaded from the object store; try again",
+                Optional.of(download));
     }
 
     static ColdReadException unavailable(StoredSegment segment, String cause) {

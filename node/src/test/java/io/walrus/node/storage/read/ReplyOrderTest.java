@@ -15,7 +15,6 @@ import io.walrus.client.TopicOptions;
 import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
-import io.walrus.internal.GaveWay;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.RawClient;
 import io.walrus.node.ThreeNodes;
@@ -163,7 +162,9 @@ final class ReplyOrderTest {
                             "FETCH " + TOPIC + " 1 0",
                             "FETCH " + TOPIC + " 2 0"));
             assertThat(raw.receive()).isEqualTo("OK");
-            assertThat(raw.receive()).contains("NO_LEADER").endsWith(" (gave way to later requests)");
+            assertThat(raw.receive())
+                    .contains("NO_LEADER")
+                    .endsWith(" (gave way to later requests)");
             assertThat(raw.receive()).endsWith("x");
             release();
 

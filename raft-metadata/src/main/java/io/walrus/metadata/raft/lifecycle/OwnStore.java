@@ -96,7 +96,7 @@ final class OwnStore {
                     ("node %d has run at %s since this directory was copied. This"
                                     + " directory is an old copy, so this node is stopping. If the"
                                     + " original is lost, move %s away and start with --join %s to join"
-                                    + " as a new store")
+                                    + " with a new store id")
                             .formatted(
                                     self.nodeId(),
                                     finding.address(),
@@ -114,7 +114,7 @@ final class OwnStore {
                                 .formatted(finding.logIndex());
         return new OutdatedDirectoryException(
                 ("node %d was started on an old copy of its data directory: node %d %s. The node"
-                                + " rejoins as a new store and catches up. It keeps its entries,"
+                                + " rejoins with a new store id and catches up. It keeps its entries,"
                                 + " and moves the old metadata to %s")
                         .formatted(self.nodeId(), witness.nodeId(), evidence, setAside));
     }

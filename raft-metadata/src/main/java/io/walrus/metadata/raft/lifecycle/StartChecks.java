@@ -106,7 +106,7 @@ public final class StartChecks {
                             + " was a member of cluster "
                             + identity.clusterId()
                             + ", but its log or vote is missing. Restore it, or empty the"
-                            + " directory and join as a new store");
+                            + " directory and join with a new store id");
         }
         return known;
     }

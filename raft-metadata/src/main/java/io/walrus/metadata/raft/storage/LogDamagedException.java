@@ -18,6 +18,6 @@ final class LogDamagedException extends IOException {
                         + ": "
                         + found
                         + ". Nothing was changed. Restore the file from a backup, or empty "
-                        + "the directory and rejoin the cluster as a new store");
+                        + "the directory and rejoin the cluster with a new store id");
     }
 }

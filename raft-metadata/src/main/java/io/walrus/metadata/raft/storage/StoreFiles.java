@@ -90,7 +90,7 @@ public final class StoreFiles {
         } catch (IOException | MetadataFormatException e) {
             throw new MetadataStartException(
                     ("cannot read %s: %s; restore the file from a backup, or empty the"
-                                    + " directory and rejoin the cluster as a new store")
+                                    + " directory and rejoin the cluster with a new store id")
                             .formatted(directory.resolve(file), e.getMessage()),
                     e);
         }
