@@ -3,7 +3,8 @@ package io.walrus.client;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Handler;
 import io.walrus.internal.CursorOrder;
-import io.walrus.internal.GaveWay;
+import io.walrus.internal.wire.ErrorToken;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
@@ -19,9 +20,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Repeats the requests that {@linkplain GaveWay gave way}, each on a connection that it has to
- * itself, where it can wait for the object store. The requests at one shared cursor keep their
- * order.
+ * Repeats the requests that {@linkplain ErrorToken#GAVE_WAY gave way}, each on a connection that it
+ * has to itself, where it can wait for the object store. The requests at one shared cursor keep
+ * their order.
  *
  * <p>A request counts as pending until it is answered, which limits the queues. Used on the
  * connection's context only.
@@ -86,7 +87,7 @@ final class ColdReads {
             Collection<PendingRequest> inFlight,
             Collection<PendingRequest> waiting) {
         Line line = lineOf(request);
-        if (line == null && !GaveWay.is(reply)) {
+        if (line == null && !gaveWay(reply)) {
             return false;
         }
         Partition cursor = CursorOrder.cursorOf(request.command).orElse(null);
@@ -146,7 +147,7 @@ final class ColdReads {
      * would get later entries.
      */
     private void settle(Line line, PendingRequest request, Reply reply) {
-        if (GaveWay.is(reply) || request.command.verb() == Verb.PEEK) {
+        if (gaveWay(reply) || request.command.verb() == Verb.PEEK) {
             line.refused.add(request);
         } else if (reply instanceof Reply.Err) {
             delivery.reply(request, reply);
@@ -198,5 +199,11 @@ final class ColdReads {
         return lines.isEmpty()
                 ? null
                 : CursorOrder.cursorOf(request.command).map(lines::get).orElse(null);
+    }
+
+    private static boolean gaveWay(Reply reply) {
+        return reply instanceof Reply.Err err
+                && err.code() == ErrorCode.NO_LEADER
+                && ErrorToken.GAVE_WAY.isIn(err.message());
     }
 }

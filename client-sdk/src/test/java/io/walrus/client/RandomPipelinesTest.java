@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import io.walrus.internal.GaveWay;
+import io.walrus.internal.wire.ErrorToken;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -46,7 +46,7 @@ final class RandomPipelinesTest {
     private static final Reply THROTTLED =
             new Reply.Json("{\"verbs\":[\"HELLO\",\"POLSET\"],\"throttled\":true}");
     private static final Reply GAVE_WAY =
-            new Reply.Err(ErrorCode.NO_LEADER, "cold" + GaveWay.SUFFIX);
+            new Reply.Err(ErrorCode.NO_LEADER, ErrorToken.GAVE_WAY.mark("cold"));
 
     private record Call(Command command, Future<Reply> reply, Reply expected) {}
 

@@ -51,7 +51,7 @@ final class ModuleMap {
             internal.wire           :
             protocol                : internal.wire
             report                  : protocol
-            client                  : internal protocol report
+            client                  : internal internal.wire protocol report
             client.bus              : client internal protocol report
             client.micrometer       : client protocol report
             cli                     :
@@ -60,14 +60,14 @@ final class ModuleMap {
             cli.input               : cli.output protocol report
             cli.connection          : cli cli.input cli.output client internal internal.store protocol report
             cli.command             : cli cli.connection cli.input cli.output client internal protocol report
-            cli.backup              : cli cli.access cli.command cli.connection cli.input cli.output client internal internal.store protocol report
+            cli.backup              : cli cli.access cli.command cli.connection cli.input cli.output client internal internal.store internal.wire protocol report
             cli.access              : cli cli.command cli.connection cli.output internal protocol report
-            cli.cursor              : cli.command cli.connection cli.output client protocol report
+            cli.cursor              : cli.command cli.connection cli.input cli.output client protocol report
             cli.group               : cli.command cli.connection cli.input cli.output client internal protocol report
             cli.transaction         : cli cli.command cli.connection cli.output protocol report
             cli.retention           : cli cli.command cli.connection cli.input cli.output client protocol report
             cli.bench               : cli cli.command cli.connection cli.input cli.load cli.output client internal protocol report
-            cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention client protocol report
+            cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention client internal.wire protocol report
             cli.entry               : cli cli.command cli.connection cli.input cli.output cli.retention client internal protocol report
             cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client internal.store protocol report
             cli.fastpath            : cli.connection cli.entry cli.output cli.retention client protocol report
@@ -93,7 +93,7 @@ final class ModuleMap {
             node.storage.read       : internal internal.store metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.remote node.storage.write node.task protocol wal
             node.storage            : node.storage.remote internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.read node.storage.write node.task protocol wal
             node.peer       : client metadata metadata.raft.transport node.task protocol report
-            node.segment            : metadata metadata.lease node.storage.* node.task protocol report wal
+            node.segment            : internal.wire metadata metadata.lease node.storage.* node.task protocol report wal
             node.operation.upgrade  : metadata node.segment node.task protocol report
             node.operation.access   : internal metadata node.security.access node.segment protocol
             node.routing.wait     : metadata node.peer node.task protocol report
@@ -112,7 +112,7 @@ final class ModuleMap {
             node.operation.backup   : metadata metadata.lease node.operation.append node.operation.cursor node.segment.read node.operation.upgrade node.peer node.segment node.segment.replica node.storage.* node.task protocol report
             node.operation.coordinator : metadata metadata.lease node.operation.append node.segment.read node.operation.topic node.segment node.storage.* node.task protocol report
             node.operation.kafkagroup : internal metadata node.operation.coordinator node.operation.transaction.participant node.operation.upgrade node.segment node.storage.* node.task protocol report
-            node.operation.group    : client internal metadata node.operation.append node.operation.coordinator node.segment.read node.operation.topic node.operation.transaction.participant node.segment node.storage.* node.task protocol report
+            node.operation.group    : client internal internal.wire metadata node.operation.append node.operation.coordinator node.segment.read node.operation.topic node.operation.transaction.participant node.segment node.storage.* node.task protocol report
             node.operation.plane              : client internal metadata node.operation.append node.operation.group node.operation.kafkagroup node.segment.read node.operation.topic node.segment node.storage.* node.task protocol report
             node.routing            : client internal internal.wire metadata metadata.lease node.operation.append node.operation.group node.operation.kafkagroup node.segment.read node.operation.topic node.routing.wait node.operation.plane node.peer node.segment node.storage.* node.task protocol report
             node.operation.transaction : client metadata node.operation.coordinator node.operation.topic node.operation.transaction.participant node.operation.plane node.routing node.segment node.storage.* node.task protocol report
@@ -120,7 +120,7 @@ final class ModuleMap {
             node.operation.routed   : client internal metadata metadata.lease node.operation.append node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.segment.read node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.upgrade node.routing.wait node.operation.plane node.routing node.peer node.segment node.segment.retention node.storage.* node.task protocol report
             node.adapter.verb       : client internal metadata metadata.lease node.assembly.maintenance node.operation.append node.operation.backup node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.segment.read node.operation.routed node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.upgrade node.routing.wait node.operation.plane node.routing node.peer node.segment node.segment.replica node.segment.retention node.segment.scrub node.segment.tiering node.storage.* node.task protocol report
             node.assembly.data      : client metadata metadata.lease node.adapter.verb node.assembly.maintenance node.operation.append node.operation.backup node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.segment.read node.operation.routed node.operation.topic node.operation.transaction node.operation.transaction.participant node.routing.wait node.operation.plane node.routing node.peer node.segment node.segment.compaction node.segment.replica node.segment.retention node.segment.scrub node.segment.tiering node.storage.* node.task protocol report
-            node.adapter.membership : metadata metadata.lease metadata.raft node.adapter.verb node.assembly.data node.operation.upgrade node.segment node.task protocol report
+            node.adapter.membership : internal.wire metadata metadata.lease metadata.raft node.adapter.verb node.assembly.data node.operation.upgrade node.segment node.task protocol report
             node.observe            : client metadata metadata.raft node.segment.read protocol report wal
             node.observe.health     : client metadata metadata.raft node.assembly.data node.observe node.operation.coordinator node.operation.plane node.segment.compaction node.storage.* node.task protocol report wal
             node.observe.status     : client internal metadata metadata.raft node.assembly.data node.observe node.observe.health node.operation.group node.operation.kafkagroup node.segment.read node.operation.transaction node.peer node.segment.compaction node.segment.retention node.segment.scrub node.storage.* node.task protocol report wal
