@@ -91,7 +91,6 @@ class SourceRulesTest {
                     "ClientCertificates",
                     "ConnectReason",
                     "EntryLineParser",
-                    "FullDisk",
                     "OutOfMemoryExit",
                     "RaftMessages",
                     "S3Errors",
