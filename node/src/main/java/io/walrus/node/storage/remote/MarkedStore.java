@@ -49,10 +49,31 @@ final class MarkedStore implements ObjectStore {
                         .formatted(marker));
     }
 
-    /** If the marker exists, this tests the right to write without changing anything. */
+    /** Checks the marker, and whether a store that has refused a write accepts them again. */
+    void probe() throws IOException {
+        requireMarker();
+        if (watch.faultOf(Access.WRITE).isPresent()) {
+            // The upload has chosen its file system by the time of the second check.
+            createMarker(this::requireStillMounted);
+        }
+    }
+
     void createMarker() throws IOException {
+        createMarker(() -> {});
+    }
+
+    /** If the marker exists, this tests the right to write without changing anything. */
+    private void createMarker(Action beforeCommit) throws IOException {
+        Action creation =
+                () -> {
+                    try (Upload upload = store.create(marker)) {
+                        upload.write(MARKER);
+                        beforeCommit.run();
+                        upload.commit();
+                    }
+                };
         try {
-            watch.request(Access.WRITE, of(() -> store.create(marker, MARKER)));
+            watch.request(Access.WRITE, of(creation));
         } catch (IOException failure) {
             if (!StoreException.is(StoreException.Kind.EXISTS, failure)) {
                 throw failure;
@@ -126,12 +147,15 @@ final class MarkedStore implements ObjectStore {
         change(Access.DELETE, () -> store.delete(key));
     }
 
-    /**
-     * A directory may be unmounted after the first check, so that the change reaches its mount
-     * point.
-     */
     private void change(Access access, Action change) throws IOException {
         watch.request(access, of(change));
+        requireStillMounted();
+    }
+
+    /**
+     * A directory may be unmounted after the first check, so that a change reaches its mount point.
+     */
+    private void requireStillMounted() throws IOException {
         if (store instanceof DirectoryStore) {
             requireMarker();
         }

@@ -201,11 +201,7 @@ public final class RemoteStore {
                     if (tiering.garbage().isEmpty()) {
                         watch.forget(Access.DELETE);
                     }
-                    MarkedStore store = marked(tiering);
-                    store.requireMarker();
-                    if (watch.faultOf(Access.WRITE).isPresent()) {
-                        store.createMarker();
-                    }
+                    marked(tiering).probe();
                     return true;
                 });
     }

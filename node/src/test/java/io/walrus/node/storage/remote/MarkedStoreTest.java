@@ -1,5 +1,6 @@
 package io.walrus.node.storage.remote;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.internal.store.DirectoryStore;
@@ -12,6 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class MarkedStoreTest {
     @TempDir Path dir;
+
+    private final StoreWatch watch = new StoreWatch();
 
     @Test
     void uploadToAnEmptyMountPointFails() throws IOException {
@@ -36,9 +39,36 @@ class MarkedStoreTest {
         assertThatThrownBy(() -> store.delete("owner/a")).hasMessageContaining("marker");
     }
 
+    @Test
+    void probeDoesNotMarkAnEmptyMountPoint() throws IOException {
+        MarkedStore store = unmountedAfterItsCheck();
+        refuseAWrite();
+
+        assertThatThrownBy(store::probe).hasMessageContaining("marker");
+        assertThatThrownBy(store::requireMarker).hasMessageContaining("marker");
+    }
+
+    @Test
+    void probeEndsTheWriteFaultOfAMountedDirectory() throws IOException {
+        var store = new MarkedStore(new DirectoryStore(dir), "owner", watch);
+        store.createMarker();
+        refuseAWrite();
+
+        store.probe();
+
+        assertThat(watch.problem()).isEmpty();
+    }
+
+    private void refuseAWrite() {
+        assertThatThrownBy(
+                        () -> watch.request(StoreWatch.Access.WRITE, () -> Files.createFile(dir)))
+                .isInstanceOf(IOException.class);
+        assertThat(watch.problem()).isPresent();
+    }
+
     /** Each request reads the clock first, so the clock can act between two of them. */
     private MarkedStore unmountedAfterItsCheck() throws IOException {
-        var watch = new StoreWatch();
+
         var store = new MarkedStore(new DirectoryStore(dir.resolve("store")), "owner", watch);
         store.createMarker();
         watch.start(
