@@ -1,7 +1,9 @@
 package io.walrus.node.adapter.console;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.HeadLine;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.text.JsonText;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +28,21 @@ record TextSearch(String text) {
     boolean matches(TopicRecord record) {
         return isEmpty()
                 || isIn(record.value())
+                || isInIndentedHead(record.payload())
                 || isIn(record.key())
                 || record.headers().stream()
                         .anyMatch(header -> isIn(header.name()) || isIn(header.value()));
+    }
+
+    /**
+     * The link to a group's dead letters searches for compact JSON, but old ones may be indented.
+     */
+    private boolean isInIndentedHead(Buffer value) {
+        return value.length() > 1
+                && Character.isWhitespace(value.getByte(1))
+                && HeadLine.of(value)
+                        .filter(line -> isIn(JsonText.encode(line.head())))
+                        .isPresent();
     }
 
     private boolean isIn(@Nullable Buffer bytes) {
