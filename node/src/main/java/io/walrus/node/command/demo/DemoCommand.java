@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.apache.commons.io.FileUtils;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -34,6 +35,9 @@ public final class DemoCommand implements Callable<Integer> {
     private final PrintStream out;
     private final PrintStream err;
     private final boolean terminal;
+
+    /** Guarded by this object's lock, because a signal cleans up on another thread. */
+    private boolean isCleanedUp;
 
     /**
      * @param out takes the report
@@ -70,16 +74,18 @@ public final class DemoCommand implements Callable<Integer> {
             return 2;
         }
         Path home = Files.createTempDirectory("walrus-demo-");
+        var nodes = new DemoNodes(home);
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(nodes, home), "walrus-stop"));
         try {
-            return play(source, home);
+            return play(source, nodes);
         } finally {
-            cleanUp(home);
+            cleanUp(nodes, home);
         }
     }
 
-    private int play(DemoSource source, Path home) {
+    private int play(DemoSource source, DemoNodes nodes) {
         try (var progress = new DemoProgress(err, terminal);
-                var run = new DemoRun(source, home, progress)) {
+                var run = new DemoRun(source, nodes, progress)) {
             DemoReport report = run.play();
             progress.ends();
             out.print(report.text());
@@ -91,11 +97,20 @@ public final class DemoCommand implements Callable<Integer> {
         }
     }
 
-    private void cleanUp(Path home) throws IOException {
+    private synchronized void cleanUp(DemoNodes nodes, Path home) {
+        if (isCleanedUp) {
+            return;
+        }
+        isCleanedUp = true;
+        nodes.close();
         if (keep) {
             err.println("demo: kept " + home);
             return;
         }
-        DemoNodes.delete(home);
+        try {
+            FileUtils.deleteDirectory(home.toFile());
+        } catch (IOException failed) {
+            err.println("walrus demo: cannot remove " + home + ": " + failed.getMessage());
+        }
     }
 }

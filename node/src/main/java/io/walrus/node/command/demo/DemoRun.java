@@ -13,7 +13,6 @@ import io.walrus.client.WalrusClientOptions;
 import io.walrus.protocol.Command;
 import io.walrus.report.TopicState;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,14 +48,14 @@ final class DemoRun implements AutoCloseable {
     private WalrusClient client;
     private int written;
 
-    DemoRun(DemoSource source, Path home, DemoProgress progress) {
+    DemoRun(DemoSource source, DemoNodes nodes, DemoProgress progress) {
         this.source = source;
         this.batchEntriesMax =
                 Math.min(
                         Command.BATCH_ENTRIES_MAX,
                         Math.max(1, source.entries().size() / DemoSource.ENTRIES_MIN));
         this.progress = progress;
-        this.nodes = new DemoNodes(home, Math.max(1, source.entries().size() / SEGMENTS));
+        this.nodes = nodes;
     }
 
     DemoReport play() throws IOException {
@@ -104,7 +103,7 @@ final class DemoRun implements AutoCloseable {
     private Duration startNodes() throws IOException {
         long startedNanos = System.nanoTime();
         progress.says("starting three nodes, each in its own process");
-        nodes.start();
+        nodes.start(Math.max(1, source.entries().size() / SEGMENTS));
         client =
                 WalrusClient.create(
                         vertx,
@@ -277,7 +276,6 @@ final class DemoRun implements AutoCloseable {
         if (client != null) {
             client.close().otherwiseEmpty().toCompletionStage().toCompletableFuture().join();
         }
-        nodes.close();
         vertx.close().otherwiseEmpty().toCompletionStage().toCompletableFuture().join();
     }
 }
