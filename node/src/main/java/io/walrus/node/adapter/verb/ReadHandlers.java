@@ -358,7 +358,6 @@ public final class ReadHandlers implements VerbTable.Feature {
         var mark = new ProducerSequence(find.producer(), find.sequence());
         return dumps.search(
                         StoredTopic.of(topic).segment(find.segment()),
-                        0,
                         mark,
                         call.isForwarded(),
                         call.requester())

@@ -8,7 +8,6 @@ import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
-import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
@@ -17,6 +16,7 @@ import io.walrus.node.storage.read.CopyReads;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.read.RecordSink;
+import io.walrus.node.storage.read.SequenceSearch;
 import io.walrus.node.task.Requester;
 import io.walrus.node.task.SharedRounds;
 import io.walrus.protocol.DumpedHoles;
@@ -113,17 +113,12 @@ public final class SegmentDumps {
     /** Offers some entries of a sealed segment to a sink. */
     public CompletionStage<ReadResult> read(StoredSegment segment, long offset, RecordSink sink) {
         return ColdReadException.retrying(() -> dump(segment, offset, sink.bytesWanted(), false))
-                .thenApply(
-                        found ->
-                                offer(
-                                        found.map(Dumped::entries).orElse(List.of()),
-                                        segment,
-                                        offset,
-                                        sink));
+                .thenApply(found -> offer(found, segment, offset, sink));
     }
 
     private static ReadResult offer(
-            List<Buffer> entries, StoredSegment segment, long offset, RecordSink sink) {
+            Optional<Dumped> found, StoredSegment segment, long offset, RecordSink sink) {
+        List<Buffer> entries = found.map(Dumped::entries).orElse(List.of());
         long next = offset;
         int count = 0;
         for (Buffer entry : entries) {
@@ -143,46 +138,20 @@ public final class SegmentDumps {
                 count);
     }
 
-    /** Searches a sealed segment without holes for a numbered entry, from an offset on. */
+    /** Searches a sealed segment for a numbered entry. */
     public CompletionStage<OptionalLong> search(
             StoredSegment segment,
-            long from,
             ProducerSequence mark,
             boolean isForwarded,
             Requester requester) {
-        return ColdReadException.retrying(
-                        requester, () -> dump(segment, from, READ_BYTES, isForwarded))
-                .thenCompose(
-                        found ->
-                                found.map(
-                                                some ->
-                                                        searchIn(
-                                                                some,
-                                                                segment,
-                                                                mark,
-                                                                isForwarded,
-                                                                requester))
-                                        .orElse(
-                                                CompletableFuture.completedStage(
-                                                        OptionalLong.empty())));
-    }
-
-    private CompletionStage<OptionalLong> searchIn(
-            Dumped some,
-            StoredSegment segment,
-            ProducerSequence mark,
-            boolean isForwarded,
-            Requester requester) {
-        long offset = some.nextOffset() - some.entries().size();
-        for (Buffer entry : some.entries()) {
-            ProducerSequence stored =
-                    EntryHeader.markOf(offset, Payloads.viewOf(entry, Long.BYTES));
-            if (stored.producer() == mark.producer() && stored.sequence() == mark.sequence()) {
-                return CompletableFuture.completedStage(OptionalLong.of(offset));
-            }
-            offset++;
-        }
-        return search(segment, offset, mark, isForwarded, requester);
+        var search = new SequenceSearch(mark);
+        return search.run(
+                0,
+                from ->
+                        ColdReadException.retrying(
+                                        requester,
+                                        () -> dump(segment, from, READ_BYTES, isForwarded))
+                                .thenApply(found -> offer(found, segment, from, search)));
     }
 
     /**

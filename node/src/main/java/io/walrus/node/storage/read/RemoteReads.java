@@ -9,7 +9,6 @@ import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.copy.EntryFinder;
 import io.walrus.node.storage.engine.SegmentStateException;
-import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.DescriptionCache;
@@ -27,7 +26,6 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
 import io.walrus.wal.EntryVisitor;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -128,18 +126,13 @@ public final class RemoteReads implements CopyReads {
 
     private CompletionStage<OptionalLong> resumeScan(Scan scan) {
         NextEntry reached = cache.find(scan, NextEntry.class, 0);
-        return scan(scan, reached == null ? 0 : reached.offset());
-    }
-
-    private CompletionStage<OptionalLong> scan(Scan scan, long from) {
-        cache.keep(scan, 0, new NextEntry(from), Reload.CHEAP);
-        var sink = new MarkSearch(scan.mark());
-        return attempt(scan.segment(), copy -> copy.read(from, sink))
-                .thenCompose(
-                        read ->
-                                sink.found.isPresent() || read.stop() != Stop.LIMIT
-                                        ? CompletableFuture.completedStage(sink.found)
-                                        : scan(scan, read.next().offset()));
+        var search = new SequenceSearch(scan.mark());
+        return search.run(
+                reached == null ? 0 : reached.offset(),
+                from -> {
+                    cache.keep(scan, 0, new NextEntry(from), Reload.CHEAP);
+                    return attempt(scan.segment(), copy -> copy.read(from, search));
+                });
     }
 
     /**
@@ -406,34 +399,5 @@ public final class RemoteReads implements CopyReads {
      */
     private Runnable markMissing(SegmentId segment, String key) {
         return () -> metadata.propose(new TieringCommand.MarkCopy(segment, key, true));
-    }
-
-    /** Takes the entries before a numbered one. */
-    private static final class MarkSearch implements RecordSink {
-        private final ProducerSequence wanted;
-        private OptionalLong found = OptionalLong.empty();
-
-        MarkSearch(ProducerSequence wanted) {
-            this.wanted = wanted;
-        }
-
-        @Override
-        public Isolation isolation() {
-            return Isolation.STORED;
-        }
-
-        @Override
-        public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
-            ProducerSequence mark = EntryHeader.markOf(offset, stored);
-            if (mark.producer() == wanted.producer() && mark.sequence() == wanted.sequence()) {
-                found = OptionalLong.of(offset);
-            }
-            return found.isEmpty();
-        }
-
-        @Override
-        public int bytesWanted() {
-            return Integer.MAX_VALUE;
-        }
     }
 }
