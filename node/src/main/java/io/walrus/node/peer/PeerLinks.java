@@ -7,12 +7,10 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.WalrusClientException;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.metadata.SegmentId;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import io.walrus.text.JsonText;
@@ -215,99 +213,6 @@ public final class PeerLinks {
                                 reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND
                                         ? client.send(command.unpinned())
                                         : Future.succeededFuture(reply));
-    }
-
-    /**
-     * Appends entries to a segment that another node leads, in order. The node refuses them if
-     * another segment is open.
-     */
-    public void append(
-            NodeMetadata node,
-            SegmentId segment,
-            List<ByteBuffer> payloads,
-            boolean isAtomic,
-            Consumer<ForwardedAppend> whenDone) {
-        forward(
-                node,
-                segment.topic(),
-                Lane.PARTITION,
-                payloads,
-                isAtomic,
-                (ahead, entries) ->
-                        isAtomic
-                                ? new Command.BatchTo(segment.topic(), segment.number(), entries)
-                                : new Command.AppendTo(
-                                        segment.topic(), segment.number(), entries.get(0)),
-                whenDone);
-    }
-
-    /**
-     * As {@link #append}, for entries that their producer has numbered.
-     *
-     * @param topicId the only incarnation of the topic that may store them; 0: any
-     * @param sequence the first one's number
-     */
-    public void appendNumbered(
-            NodeMetadata node,
-            SegmentId segment,
-            long topicId,
-            long producer,
-            long sequence,
-            List<ByteBuffer> payloads,
-            boolean isAtomic,
-            Consumer<ForwardedAppend> whenDone) {
-        forward(
-                node,
-                segment.topic(),
-                Lane.PARTITION,
-                payloads,
-                isAtomic,
-                (ahead, entries) -> {
-                    var append =
-                            new Command.AppendNumbered(
-                                    segment.topic(),
-                                    segment.number(),
-                                    producer,
-                                    sequence + ahead,
-                                    entries);
-                    return topicId == 0 ? append : new PinnedCommand(topicId, 0, append);
-                },
-                whenDone);
-    }
-
-    /**
-     * As {@link #append}, for encoded records.
-     *
-     * @param producer the id of the producer that numbers them, or 0 if they have no numbers
-     * @param origin tells the leader which rules apply to the numbers; 0 for those of APPENDR
-     */
-    public void appendRecords(
-            NodeMetadata node,
-            SegmentId segment,
-            long topicId,
-            long producer,
-            long sequence,
-            int origin,
-            List<ByteBuffer> records,
-            boolean isAtomic,
-            Consumer<ForwardedAppend> whenDone) {
-        forward(
-                node,
-                segment.topic(),
-                Lane.PARTITION,
-                records,
-                isAtomic,
-                (ahead, entries) ->
-                        new PinnedCommand(
-                                topicId,
-                                origin,
-                                new RecordCommand.Append(
-                                        segment.topic(),
-                                        segment.number(),
-                                        producer,
-                                        producer == 0 ? 0 : sequence + ahead,
-                                        entries)),
-                whenDone);
     }
 
     /** The maximum total size of the records of a batch that can be forwarded and replicated. */

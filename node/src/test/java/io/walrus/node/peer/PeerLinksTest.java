@@ -379,7 +379,14 @@ class PeerLinksTest {
     private Future<ForwardedAppend> append(
             NodeMetadata node, List<ByteBuffer> payloads, boolean isAtomic) {
         Promise<ForwardedAppend> done = Promise.promise();
-        links.append(node, SEGMENT, payloads, isAtomic, done::complete);
+        PeerLinks.Wording wording =
+                (ahead, entries) ->
+                        isAtomic
+                                ? new Command.BatchTo(SEGMENT.topic(), SEGMENT.number(), entries)
+                                : new Command.AppendTo(
+                                        SEGMENT.topic(), SEGMENT.number(), entries.get(0));
+        links.forward(
+                node, SEGMENT.topic(), Lane.PARTITION, payloads, isAtomic, wording, done::complete);
         return done.future();
     }
 

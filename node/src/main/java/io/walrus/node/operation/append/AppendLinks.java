@@ -13,6 +13,7 @@ import io.walrus.node.storage.producer.AppendCondition;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.protocol.BatchCommand;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.TransactionCommand;
@@ -27,77 +28,67 @@ final class AppendLinks {
 
     private AppendLinks() {}
 
-    @SuppressWarnings("EnumOrdinal") // The ordinal of the origin is part of the protocol.
+    /** Appends to a segment that another node leads. The node refuses if another one is open. */
     static void forward(
             PeerLinks peers,
             NodeMetadata node,
             StoredSegment segment,
             AppendRequest request,
             Consumer<ForwardedAppend> whenDone) {
-        ProducerSequence first = request.first();
-        if (request.isConditional()) {
-            peers.forward(
-                    node,
-                    segment.topic().name(),
-                    Lane.PARTITION,
-                    request.payloads(),
-                    true,
-                    (ahead, records) -> conditionalOf(segment, request, records),
-                    whenDone);
-        } else if (request.payloads() instanceof BatchPayloads whole) {
-            peers.forwardBatch(
-                    node,
-                    request.transaction() == null ? Lane.PARTITION : Lane.ENLISTING,
-                    new PinnedCommand(
-                            segment.topic().id(),
-                            first.origin().ordinal(),
-                            appendOf(segment, request, whole.encoded())),
-                    request.count(),
-                    whenDone);
-        } else if (request.transaction() instanceof InTransaction.Sent sent) {
-            String topic = segment.topic().name();
-            peers.forward(
-                    node,
-                    topic,
-                    Lane.ENLISTING,
-                    request.payloads(),
-                    true,
-                    (ahead, records) ->
-                            new PinnedCommand(
-                                    segment.topic().id(),
-                                    first.origin().ordinal(),
-                                    new TransactionCommand.AppendRecords(
-                                            topic,
-                                            segment.number(),
-                                            sent.producer(),
-                                            sent.joins(),
-                                            (int) first.sequence(),
-                                            records)),
-                    whenDone);
-        } else if (request.isRecords()) {
-            peers.appendRecords(
-                    node,
-                    segment.id(),
-                    segment.topic().id(),
-                    first.isNone() ? 0 : first.producer(),
-                    first.isNone() ? 0 : first.sequence(),
-                    first.origin().ordinal(),
-                    request.payloads(),
-                    !request.isJoinedRecords(),
-                    whenDone);
-        } else if (first.isNone()) {
-            peers.append(node, segment.id(), request.payloads(), request.isAtomic(), whenDone);
-        } else {
-            peers.appendNumbered(
-                    node,
-                    segment.id(),
-                    request.topicId(),
-                    first.producer(),
-                    first.sequence(),
-                    request.payloads(),
-                    request.isAtomic(),
-                    whenDone);
+        boolean isEnlisting = request.transaction() instanceof InTransaction.Sent;
+        Lane lane = isEnlisting ? Lane.ENLISTING : Lane.PARTITION;
+        if (request.payloads() instanceof BatchPayloads whole && !request.isConditional()) {
+            var batch = pinned(segment, request, appendOf(segment, request, whole.encoded()));
+            peers.forwardBatch(node, lane, batch, request.count(), whenDone);
+            return;
         }
+        peers.forward(
+                node,
+                segment.topic().name(),
+                lane,
+                request.payloads(),
+                isEnlisting
+                        || (request.isRecords() ? !request.isJoinedRecords() : request.isAtomic()),
+                (ahead, entries) -> commandOf(segment, request, ahead, entries),
+                whenDone);
+    }
+
+    private static Command.OnTopic commandOf(
+            StoredSegment segment, AppendRequest request, int ahead, List<Buffer> entries) {
+        if (request.isConditional()) {
+            return conditionalOf(segment, request, entries);
+        }
+        String topic = segment.topic().name();
+        int number = segment.number();
+        ProducerSequence first = request.first();
+        long producer = first.isNone() ? 0 : first.producer();
+        long sequence = first.sequence() + ahead;
+        if (request.transaction() instanceof InTransaction.Sent sent) {
+            var append =
+                    new TransactionCommand.AppendRecords(
+                            topic, number, sent.producer(), sent.joins(), (int) sequence, entries);
+            return pinned(segment, request, append);
+        }
+        if (request.isRecords()) {
+            var append =
+                    new RecordCommand.Append(
+                            topic, number, producer, producer == 0 ? 0 : sequence, entries);
+            return pinned(segment, request, append);
+        }
+        if (first.isNone()) {
+            return request.isAtomic()
+                    ? new Command.BatchTo(topic, number, entries)
+                    : new Command.AppendTo(topic, number, entries.get(0));
+        }
+        var append = new Command.AppendNumbered(topic, number, producer, sequence, entries);
+        return request.topicId() == 0 ? append : new PinnedCommand(request.topicId(), 0, append);
+    }
+
+    /** The origin tells the leader which rules apply to the numbers. */
+    @SuppressWarnings("EnumOrdinal") // The ordinal of the origin is part of the protocol.
+    private static PinnedCommand pinned(
+            StoredSegment segment, AppendRequest request, Command.OnTopic append) {
+        return new PinnedCommand(segment.topic().id(), request.first().origin().ordinal(), append);
     }
 
     /** The text is part of the protocol, because the receiver reads the end from it. */
