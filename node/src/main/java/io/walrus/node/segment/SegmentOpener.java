@@ -9,12 +9,10 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.write.DurableQuorum;
 import io.walrus.node.storage.write.SegmentDemand;
 import io.walrus.node.storage.write.SegmentLimits;
-import io.walrus.node.task.Stages;
-import java.util.Map;
+import io.walrus.node.task.SharedCalls;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /**
@@ -53,7 +51,7 @@ public final class SegmentOpener implements SegmentDemand {
     private final Replicas replicas;
     private final SegmentReconciler reconciler;
     private final Predicate<String> isAwaited;
-    private final Map<StoredSegment, CompletableFuture<Void>> opening = new ConcurrentHashMap<>();
+    private final SharedCalls<StoredSegment, Void> opening = new SharedCalls<>();
 
     /**
      * @param isAwaited whether requests on this node may be waiting for the recovery of a topic
@@ -78,20 +76,7 @@ public final class SegmentOpener implements SegmentDemand {
 
     @Override
     public CompletionStage<Void> open(StoredSegment segment) {
-        var mine = new CompletableFuture<Void>();
-        CompletableFuture<Void> first = opening.putIfAbsent(segment, mine);
-        if (first != null) {
-            return first;
-        }
-        CompletableFuture.completedStage(segment)
-                .thenCompose(this::use)
-                .thenCompose(used -> openWriter(segment))
-                .whenComplete(
-                        (done, failure) -> {
-                            opening.remove(segment, mine);
-                            Stages.complete(mine, null, failure);
-                        });
-        return mine;
+        return opening.run(segment, () -> use(segment).thenCompose(used -> openWriter(segment)));
     }
 
     /** Whatever the outcome is, only the view decides whether the writer may be opened. */

@@ -10,6 +10,7 @@ import io.walrus.node.operation.kafkagroup.KafkaGroup;
 import io.walrus.node.segment.read.TopicOffsets;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.node.task.SharedCalls;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.KafkaLag;
 import io.walrus.protocol.Partition;
@@ -25,7 +26,6 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -81,8 +81,7 @@ public final class ReaderLags {
     private final ConcurrencyLimit requests = new ConcurrencyLimit(IN_FLIGHT_MAX);
 
     /** The unanswered requests for offsets by partition id, which concurrent reports share. */
-    private final Map<Long, CompletableFuture<Optional<ReadableEntries>>> asked =
-            new ConcurrentHashMap<>();
+    private final SharedCalls<Long, Optional<ReadableEntries>> asked = new SharedCalls<>();
 
     /**
      * @param committed the offsets of the Kafka groups that this node coordinates
@@ -246,21 +245,11 @@ public final class ReaderLags {
     }
 
     private CompletableFuture<Optional<ReadableEntries>> entriesOf(TopicMetadata partition) {
-        var entries = new CompletableFuture<Optional<ReadableEntries>>();
-        CompletableFuture<Optional<ReadableEntries>> earlier =
-                asked.putIfAbsent(partition.id(), entries);
-        if (earlier != null) {
-            return earlier;
-        }
-        var unused =
-                requests.run(() -> ask(partition))
-                        .exceptionally(unknown -> Optional.empty())
-                        .thenAccept(
-                                found -> {
-                                    asked.remove(partition.id(), entries);
-                                    entries.complete(found);
-                                });
-        return entries;
+        return asked.run(
+                partition.id(),
+                () ->
+                        requests.run(() -> ask(partition))
+                                .exceptionally(unknown -> Optional.empty()));
     }
 
     private CompletionStage<Optional<ReadableEntries>> ask(TopicMetadata partition) {

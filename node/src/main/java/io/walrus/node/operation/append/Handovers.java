@@ -19,7 +19,7 @@ import io.walrus.node.storage.producer.ProducerMemory;
 import io.walrus.node.storage.producer.ProducerTable;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.PendingSets;
-import io.walrus.node.task.Stages;
+import io.walrus.node.task.SharedCalls;
 import io.walrus.protocol.ErrorCode;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +57,7 @@ final class Handovers implements ProducerHandover.Node {
     private final Consumer<String> flush;
     private final Map<String, Led> byTopic = new ConcurrentHashMap<>();
     private final Set<String> incomplete = ConcurrentHashMap.newKeySet();
-    private final Map<StoredSegment, CompletableFuture<Void>> carrying = new ConcurrentHashMap<>();
+    private final SharedCalls<StoredSegment, Void> carrying = new SharedCalls<>();
     private volatile long retriedNanos;
 
     /**
@@ -212,18 +212,8 @@ final class Handovers implements ProducerHandover.Node {
             return CompletableFuture.completedStage(null);
         }
         StoredSegment last = StoredSegment.of(topic, topic.lastSegment().number());
-        var done = new CompletableFuture<Void>();
-        CompletableFuture<Void> earlier = carrying.putIfAbsent(last, done);
-        if (earlier != null) {
-            return earlier;
-        }
         int source = topic.transactions().map(known -> known.segment() + 1).orElse(0);
-        Stages.onComplete(
-                carry(topic, source, last.number() - 1)
-                        .whenComplete((value, failure) -> carrying.remove(last)),
-                done::complete,
-                failure -> done.completeExceptionally(notYet(topic, failure)));
-        return done;
+        return carrying.run(last, () -> carry(topic, source, last.number() - 1));
     }
 
     private CompletionStage<Void> carry(TopicMetadata topic, int source, int through) {
@@ -232,7 +222,9 @@ final class Handovers implements ProducerHandover.Node {
                         unfinished ->
                                 new TransactionChange.CarryTransactions(
                                         topic.name(), topic.id(), source, through, unfinished))
-                .thenCompose(carry -> Refusals.applied(metadata.propose(carry), "try again"));
+                .thenCompose(carry -> Refusals.applied(metadata.propose(carry), "try again"))
+                .exceptionallyCompose(
+                        failure -> CompletableFuture.failedStage(notYet(topic, failure)));
     }
 
     private CompletionStage<Optional<List<Open>>> unfinishedIn(TopicMetadata topic, int source) {

@@ -3,6 +3,7 @@ package io.walrus.node.operation.kafkagroup;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Reason;
+import io.walrus.node.task.SharedCalls;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -10,7 +11,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -24,8 +24,7 @@ public final class KafkaGroupReports {
     private final Supplier<ClusterMetadata> view;
 
     /** Concurrent callers share a report, which bounds the work on the coordinator's thread. */
-    private final Map<StoredOffsets, CompletableFuture<List<KafkaGroup>>> running =
-            new ConcurrentHashMap<>();
+    private final SharedCalls<StoredOffsets, List<KafkaGroup>> running = new SharedCalls<>();
 
     private volatile Function<StoredOffsets, CompletionStage<List<KafkaGroup>>> listener =
             stored -> CompletableFuture.completedStage(List.of());
@@ -72,18 +71,8 @@ public final class KafkaGroupReports {
         if (stored.state().isEmpty()) {
             return CompletableFuture.completedStage(List.of());
         }
-        var described = new CompletableFuture<List<KafkaGroup>>();
-        CompletableFuture<List<KafkaGroup>> earlier = running.putIfAbsent(stored, described);
-        if (earlier == null) {
-            CompletableFuture.completedStage(stored)
-                    .thenCompose(listener)
-                    .whenComplete(
-                            (groups, failure) -> {
-                                running.remove(stored);
-                                described.complete(failure == null ? groups : List.of());
-                            });
-        }
-        return (earlier == null ? described : earlier)
+        return running.run(stored, () -> listener.apply(stored))
+                .exceptionally(failure -> List.of())
                 .thenApply(groups -> withCommits(groups, stored.state()));
     }
 

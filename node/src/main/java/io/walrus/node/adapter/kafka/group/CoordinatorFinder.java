@@ -13,6 +13,7 @@ import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.SharedCalls;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
@@ -28,7 +29,6 @@ import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FindCoordinatorRequest;
 import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Answers FindCoordinator, and creates the internal topic for the first group or transactional id.
@@ -43,8 +43,7 @@ final class CoordinatorFinder {
     private final FailureLog failedPreparations =
             new FailureLog(() -> "creating " + TopicKind.TRANSACTIONS_TOPIC);
 
-    /** The latest attempt to create the topic, guarded by this object's lock. */
-    private @Nullable CompletableFuture<Reply> creation;
+    private final SharedCalls<String, Reply> creations = new SharedCalls<>();
 
     CoordinatorFinder(KafkaServices services) {
         this.services = services;
@@ -118,16 +117,12 @@ final class CoordinatorFinder {
                 .prepare()
                 .thenApply(done -> Reply.ok())
                 .exceptionally(Refusals::of)
+                .thenApply(prepared -> logged(failedPreparations, prepared))
                 .thenApply(
-                        prepared -> {
-                            if (prepared instanceof Reply.Err err) {
-                                failedPreparations.failed(err.message());
-                            } else {
-                                failedPreparations.succeeded();
-                            }
-                            return answer(
-                                    request, id -> transactionCoordinator(request, id, prepared));
-                        });
+                        prepared ->
+                                answer(
+                                        request,
+                                        id -> transactionCoordinator(request, id, prepared)));
     }
 
     /** Any broker can serve a producer, but the coordinator's own node saves a hop. */
@@ -178,15 +173,9 @@ final class CoordinatorFinder {
             return CompletableFuture.completedStage(Reply.ok());
         }
 
-        var attempt = new CompletableFuture<Reply>();
-        synchronized (this) {
-            if (creation != null && !creation.isDone()) {
-                return creation;
-            }
-            creation = attempt;
-        }
-        createTopic(services).thenApply(this::logged).thenAccept(attempt::complete);
-        return attempt;
+        return creations.run(
+                OffsetsTopic.NAME,
+                () -> createTopic(services).thenApply(reply -> logged(failedCreations, reply)));
     }
 
     /** Creates the offsets topic unless it exists. Never fails. */
@@ -198,11 +187,11 @@ final class CoordinatorFinder {
     }
 
     /** Clients retry without showing the message, so the operator has to find it in the log. */
-    private Reply logged(Reply creation) {
+    private static Reply logged(FailureLog log, Reply creation) {
         if (creation instanceof Reply.Err err) {
-            failedCreations.failed(err.message());
+            log.failed(err.message());
         } else {
-            failedCreations.succeeded();
+            log.succeeded();
         }
         return creation;
     }
