@@ -118,7 +118,7 @@ final class RoutedDataPlaneTest {
     void callDoesNotReachALaterTopicOfTheSameName() {
         StoredTopic deleted = topic("here");
         assertThat(ended(plane.delete(deleted)).succeeded()).isTrue();
-        assertThat(ended(plane.register("here")).succeeded()).isTrue();
+        assertThat(ended(plane.register("here", Shares.EXEMPT)).succeeded()).isTrue();
 
         assertThat(refusalOf(plane.offsets(deleted)).code()).isEqualTo(ErrorCode.NO_TOPIC);
     }

@@ -7,9 +7,10 @@ import io.walrus.node.routing.PartitionTurns;
 import io.walrus.node.routing.ReplyCodec;
 import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.routing.Router;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.Requester;
-import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandParser;
 import io.walrus.protocol.Partition;
@@ -23,7 +24,9 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Answers a client's request that names a topic with several partitions, by asking each of them. It
@@ -106,7 +109,18 @@ final class WholeTopics {
             Consumer<Reply> answer) {
         var inTurn = new ArrayList<>(partitions);
         Collections.rotate(inTurn, -readTurns.next(get.topic(), partitions.size()));
-        new Take(get, inTurn.iterator(), requester, answer).rounds.request();
+        Iterator<TopicMetadata> left = inTurn.iterator();
+        var last = new AtomicReference<Reply>();
+        Supplier<CompletionStage<Boolean>> askNext =
+                () ->
+                        ask(get, left.next(), requester)
+                                .thenAccept(last::set)
+                                .thenApply(
+                                        set -> last.get() instanceof Reply.Empty && left.hasNext());
+        Stages.onComplete(
+                Stages.repeat(askNext),
+                ended -> answer.accept(last.get()),
+                failure -> answer.accept(Refusals.of(failure)));
     }
 
     /** Fails with the first error, if there is one, and then asks no further partitions. */
@@ -126,37 +140,5 @@ final class WholeTopics {
     static Command.OnTopic pinned(Command.OnTopic command, TopicMetadata partition) {
         return new PinnedCommand(
                 partition.id(), 0, CommandParser.withTopic(command, partition.name()));
-    }
-
-    /** One GET, GETB or GETM. Each round asks one partition. */
-    private final class Take {
-        private final Command.OnTopic get;
-        private final Iterator<TopicMetadata> partitions;
-        private final Requester requester;
-        private final Consumer<Reply> answer;
-        private final SerialTask rounds = new SerialTask(this::askNext);
-
-        Take(
-                Command.OnTopic get,
-                Iterator<TopicMetadata> partitions,
-                Requester requester,
-                Consumer<Reply> answer) {
-            this.get = get;
-            this.partitions = partitions;
-            this.requester = requester;
-            this.answer = answer;
-        }
-
-        private CompletionStage<Void> askNext() {
-            return ask(get, partitions.next(), requester)
-                    .thenAccept(
-                            reply -> {
-                                if (reply instanceof Reply.Empty && partitions.hasNext()) {
-                                    rounds.request();
-                                } else {
-                                    answer.accept(reply);
-                                }
-                            });
-        }
     }
 }

@@ -39,10 +39,7 @@ final class RecentMarkers {
                 appends.remove(appends.keySet().iterator().next());
             }
         }
-        Stages.onComplete(
-                CompletableFuture.completedStage(append).thenCompose(Supplier::get),
-                result::complete,
-                result::completeExceptionally);
+        Stages.relay(CompletableFuture.completedStage(append).thenCompose(Supplier::get), result);
         return result;
     }
 }

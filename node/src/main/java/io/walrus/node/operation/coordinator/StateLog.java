@@ -5,7 +5,6 @@ import io.walrus.node.routing.AppendResult;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.Payloads;
-import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.task.SerialTask;
@@ -220,13 +219,7 @@ public final class StateLog {
     private CompletionStage<AppendResult> append(List<Buffer> records) {
         return node.append(
                 segment.topic().name(),
-                new AppendRequest(
-                        records.stream().map(Payloads::copyOf).toList(),
-                        true,
-                        true,
-                        segment.number(),
-                        ProducerSequence.NONE,
-                        segment.topic().id()));
+                AppendRequest.ofLeader(segment, records.stream().map(Payloads::copyOf).toList()));
     }
 
     /** The next write starts before the replies are sent, and never after a failure. */

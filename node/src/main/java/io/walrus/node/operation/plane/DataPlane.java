@@ -102,12 +102,10 @@ public interface DataPlane {
     /** Removes the entries before a topic offset, including those of open transactions. */
     CompletionStage<Void> trim(StoredTopic partition, long topicOffset);
 
-    /** Creates a topic with one partition and the default settings, unless it exists. */
-    default CompletionStage<Void> register(String topic) {
-        return register(topic, Shares.EXEMPT);
-    }
-
-    /** Likewise, within a user's {@linkplain Shares share}. */
+    /**
+     * Creates a topic with one partition and the default settings, unless it exists. It counts
+     * towards the user's {@linkplain Shares share}.
+     */
     CompletionStage<Void> register(String topic, String user);
 
     /** Creates a topic atomically. Returns false, and changes nothing, if it exists. */

@@ -7,6 +7,7 @@ import io.walrus.node.storage.format.StoredBatch;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.ProducerMemory;
 import io.walrus.node.storage.producer.QueuedAppend;
+import io.walrus.node.task.Stages;
 import io.walrus.wal.Entry;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
@@ -303,15 +304,7 @@ final class ReplicaWriter {
         queue.add(
                 () -> {
                     try {
-                        work.get()
-                                .whenComplete(
-                                        (result, failure) -> {
-                                            if (failure == null) {
-                                                done.complete(result);
-                                            } else {
-                                                done.completeExceptionally(failure);
-                                            }
-                                        });
+                        Stages.relay(work.get(), done);
                     } catch (RuntimeException | Error refused) {
                         done.completeExceptionally(refused);
                     }

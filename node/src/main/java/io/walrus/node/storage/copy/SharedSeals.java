@@ -1,6 +1,7 @@
 package io.walrus.node.storage.copy;
 
 import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Stages;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.util.ArrayList;
@@ -61,12 +62,7 @@ final class SharedSeals {
             return;
         }
         for (Seal seal : group) {
-            WalException failure = failures.get(seal.stream());
-            if (failure == null) {
-                seal.done().complete(null);
-            } else {
-                seal.done().completeExceptionally(failure);
-            }
+            Stages.complete(seal.done(), null, failures.get(seal.stream()));
         }
     }
 }

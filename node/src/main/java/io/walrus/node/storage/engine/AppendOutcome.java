@@ -47,12 +47,7 @@ public sealed interface AppendOutcome {
      * @param grownTo the topic's number of partitions if the key was routed by a lower one, or else
      *     0
      */
-    record WrongOffset(long expected, long end, int grownTo) implements AppendOutcome {
-
-        public WrongOffset(long expected, long end) {
-            this(expected, end, 0);
-        }
-    }
+    record WrongOffset(long expected, long end, int grownTo) implements AppendOutcome {}
 
     /**
      * Nothing was written, and a retry fails too until the cause is removed, such as a full disk.

@@ -60,15 +60,11 @@ public record AppendRequest(
                 null);
     }
 
-    /** Plain entries. */
-    public AppendRequest(
-            List<ByteBuffer> payloads,
-            boolean isAtomic,
-            boolean isForwarded,
-            int segment,
-            ProducerSequence first,
-            long topicId) {
-        this(payloads, isAtomic, isForwarded, segment, first, topicId, false);
+    /** Plain entries that stay together, for a segment that this node leads. */
+    public static AppendRequest ofLeader(StoredSegment segment, List<ByteBuffer> payloads) {
+        long topicId = segment.topic().id();
+        return new AppendRequest(
+                payloads, true, true, segment.number(), ProducerSequence.NONE, topicId, false);
     }
 
     /** Encoded records that stay together, for whichever segment of that topic is open. */
@@ -84,7 +80,7 @@ public record AppendRequest(
             boolean isForwarded,
             int segment,
             ProducerSequence first) {
-        this(payloads, isAtomic, isForwarded, segment, first, 0);
+        this(payloads, isAtomic, isForwarded, segment, first, 0, false);
     }
 
     /** Entries for whichever segment is open, which may be split where a segment is full. */
@@ -144,14 +140,7 @@ public record AppendRequest(
 
     /** A marker for a segment that this node leads. */
     public static AppendRequest ofMarker(StoredSegment segment, InTransaction.Marker marker) {
-        return new AppendRequest(
-                        List.of(EntryHeader.markerBody(marker.commits())),
-                        true,
-                        true,
-                        segment.number(),
-                        ProducerSequence.NONE,
-                        segment.topic().id())
-                .in(marker);
+        return ofLeader(segment, List.of(EntryHeader.markerBody(marker.commits()))).in(marker);
     }
 
     /** The number of the transaction, or 0 if there is none. */

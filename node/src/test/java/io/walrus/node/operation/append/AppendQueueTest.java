@@ -262,7 +262,8 @@ class AppendQueueTest {
 
     private void submitFor(String payload, long topicId) {
         queue.submit(
-                new AppendRequest(bytes(payload), true, true, 1, ProducerSequence.NONE, topicId),
+                new AppendRequest(
+                        bytes(payload), true, true, 1, ProducerSequence.NONE, topicId, false),
                 10,
                 listener(payload));
     }

@@ -142,7 +142,8 @@ final class LateLeaseTest {
 
     @Test
     void refusalNamesNoEndOnceTheLeaseIsLost() {
-        assertThat(append(entry().onlyAt(1)).join()).isEqualTo(new AppendOutcome.WrongOffset(1, 0));
+        assertThat(append(entry().onlyAt(1)).join())
+                .isEqualTo(new AppendOutcome.WrongOffset(1, 0, 0));
 
         duringComparison = () -> lease = Lease.LOST;
 
@@ -162,7 +163,8 @@ final class LateLeaseTest {
         assertThat(append(numbered.only(0)).join()).isInstanceOf(AppendOutcome.Appended.class);
 
         assertThat(store.reads().readableCount(SEGMENT)).as("the whole batch").isEqualTo(2);
-        assertThat(append(entry().onlyAt(0)).join()).isEqualTo(new AppendOutcome.WrongOffset(0, 2));
+        assertThat(append(entry().onlyAt(0)).join())
+                .isEqualTo(new AppendOutcome.WrongOffset(0, 2, 0));
     }
 
     private static AppendRequest entry() {

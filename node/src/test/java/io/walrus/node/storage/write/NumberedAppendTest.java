@@ -154,7 +154,7 @@ class NumberedAppendTest {
 
         runHeld();
 
-        assertThat(outcomes.get(2).join()).isEqualTo(new AppendOutcome.WrongOffset(1, 2));
+        assertThat(outcomes.get(2).join()).isEqualTo(new AppendOutcome.WrongOffset(1, 2, 0));
         assertThat(read(0)).containsExactly("a", "b");
     }
 
