@@ -8,10 +8,8 @@ import io.walrus.cli.backup.RestoreBackupCommand;
 import io.walrus.cli.backup.SnapshotCommand;
 import io.walrus.cli.bench.BenchCommand;
 import io.walrus.cli.cluster.ClusterCommand;
+import io.walrus.cli.cluster.MemberCommands;
 import io.walrus.cli.cluster.MetricsCommand;
-import io.walrus.cli.cluster.NodeDrainCommand;
-import io.walrus.cli.cluster.NodeLeaveCommand;
-import io.walrus.cli.cluster.NodeRemoveCommand;
 import io.walrus.cli.command.CommandHelp;
 import io.walrus.cli.command.CompletionCommand;
 import io.walrus.cli.command.HelpCommand;
@@ -37,7 +35,6 @@ import io.walrus.cli.topic.StatCommand;
 import io.walrus.cli.topic.StateCommand;
 import io.walrus.cli.topic.TopicCommand;
 import io.walrus.cli.transaction.TransactionsCommand;
-import io.walrus.cli.transfer.SetAsideCommand;
 import io.walrus.text.PathText;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
@@ -213,11 +210,9 @@ public final class WalrusCommandLine {
      * the node command.
      */
     public static CommandLine withMemberCommands(Object nodeCommand) {
-        return new CommandLine(nodeCommand)
-                .addSubcommand(new NodeDrainCommand())
-                .addSubcommand(new NodeLeaveCommand())
-                .addSubcommand(new NodeRemoveCommand())
-                .addSubcommand(new SetAsideCommand());
+        var node = new CommandLine(nodeCommand);
+        MemberCommands.TYPES.forEach(node::addSubcommand);
+        return node;
     }
 
     /**

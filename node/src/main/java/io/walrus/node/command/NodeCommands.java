@@ -1,20 +1,19 @@
 package io.walrus.node.command;
 
 import io.walrus.cli.CliStreams;
+import io.walrus.cli.cluster.MemberCommands;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.command.demo.DemoCommand;
 import io.walrus.node.command.store.StoreCommand;
 import java.io.PrintStream;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import picocli.CommandLine;
+import picocli.CommandLine.Command;
 
 /** The commands that the runnable jar adds to those of the client. */
 public final class NodeCommands {
-
-    private static final Set<String> NODE_SUBCOMMANDS =
-            Set.of("drain", "leave", "remove", "set-aside", "join", "recover");
 
     private NodeCommands() {}
 
@@ -68,12 +67,21 @@ public final class NodeCommands {
             boolean isValue =
                     arguments[i - 1].startsWith("--")
                             && !word.startsWith("-")
-                            && !NODE_SUBCOMMANDS.contains(word);
+                            && !isSubcommand(word);
             if (!isOption && !isValue) {
                 return true;
             }
         }
         return false;
+    }
+
+    /** Numbers, addresses and most paths are ruled out before any class is loaded. */
+    private static boolean isSubcommand(String word) {
+        return word.matches("[a-z-]+")
+                && Stream.concat(
+                                MemberCommands.TYPES.stream(),
+                                Stream.of(NodeJoinCommand.class, NodeRecoverCommand.class))
+                        .anyMatch(type -> type.getAnnotation(Command.class).name().equals(word));
     }
 
     /** The {@code node} command alone, with its subcommands. */
