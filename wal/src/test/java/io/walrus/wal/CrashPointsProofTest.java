@@ -21,7 +21,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * every force; and then again while it recovers from that.
  *
  * <p>Under one policy all backends make nearly the same calls, so the quick build gives each call
- * to one backend in turn.
+ * to one backend in turn. It cuts the power in every call under every policy. For the other
+ * crashes, the three policies that sync later also take turns.
  */
 @Tag("slow")
 final class CrashPointsProofTest {
@@ -29,12 +30,14 @@ final class CrashPointsProofTest {
     private static final int CALLS_MAX = 2_000;
     private static final int CALLS_AT_ONCE = 16;
 
+    private static final List<FsyncPolicy> SYNCING_LATER =
+            List.of(
+                    FsyncPolicy.none(),
+                    FsyncPolicy.every(Duration.ofHours(1)),
+                    FsyncPolicy.window(Duration.ofHours(1)));
+
     static Stream<Arguments> logs() {
-        return Stream.of(
-                        FsyncPolicy.each(),
-                        FsyncPolicy.none(),
-                        FsyncPolicy.every(Duration.ofHours(1)),
-                        FsyncPolicy.window(Duration.ofHours(1)))
+        return Stream.concat(Stream.of(FsyncPolicy.each()), SYNCING_LATER.stream())
                 .flatMap(policy -> Backends.here().map(backend -> Arguments.of(policy, backend)));
     }
 
@@ -42,7 +45,7 @@ final class CrashPointsProofTest {
     @MethodSource("logs")
     void aPowerCutInTheMiddleOfAnyCallBreaksNoPromise(FsyncPolicy policy, Backend backend) {
         requireAllSurvived(
-                backend,
+                call -> hasTurn(call, backend),
                 calls ->
                         IntStream.range(0, Effort.of(1, 3))
                                         .filter(
@@ -57,7 +60,9 @@ final class CrashPointsProofTest {
     @ParameterizedTest
     @MethodSource("logs")
     void aProcessThatDiesInTheMiddleOfAnyCallBreaksNoPromise(FsyncPolicy policy, Backend backend) {
-        requireAllSurvived(backend, calls -> life(policy, backend, calls, calls, false, List.of()));
+        requireAllSurvived(
+                call -> hasTurn(call, policy, backend),
+                calls -> life(policy, backend, calls, calls, false, List.of()));
     }
 
     /** The life deletes a large part of its shared log, so the cleaner runs in it. */
@@ -65,7 +70,7 @@ final class CrashPointsProofTest {
     @MethodSource("logs")
     void aCrashInAnyCallBreaksNoPromiseOfTopicsInSharedFiles(FsyncPolicy policy, Backend backend) {
         requireAllSurvived(
-                backend,
+                call -> hasTurn(call, policy, backend),
                 calls ->
                         new Simulation.Script(policy, backend, calls, Wal::open)
                                 .sharingFiles()
@@ -78,7 +83,7 @@ final class CrashPointsProofTest {
     @Test
     void aCrashInAnyCallBreaksNoPromiseWithDirectIo() {
         requireAllSurvived(
-                Backend.MAPPED,
+                call -> hasTurn(call, Backend.MAPPED),
                 calls ->
                         new Simulation.Script(FsyncPolicy.each(), Backend.MAPPED, calls, Wal::open)
                                 .sharingFiles()
@@ -87,7 +92,7 @@ final class CrashPointsProofTest {
     }
 
     /** Of each number of calls, on every core, up to one that is more than a life has. */
-    private static void requireAllSurvived(Backend backend, IntPredicate isCutIn) {
+    private static void requireAllSurvived(IntPredicate isTried, IntPredicate isCutIn) {
         int calls = 0;
         boolean cut = true;
         for (; cut; calls += CALLS_AT_ONCE) {
@@ -95,12 +100,20 @@ final class CrashPointsProofTest {
             cut =
                     IntStream.range(calls, calls + CALLS_AT_ONCE)
                                     .parallel()
-                                    .filter(call -> hasTurn(call, backend))
+                                    .filter(isTried)
                                     .filter(call -> !isCutIn.test(call))
                                     .count()
                             == 0;
         }
         assertThat(calls).isGreaterThan(40);
+    }
+
+    private static boolean hasTurn(int call, FsyncPolicy policy, Backend backend) {
+        int turn = SYNCING_LATER.indexOf(policy);
+        int turns = SYNCING_LATER.size();
+        return Effort.IS_THOROUGH || turn < 0
+                ? hasTurn(call, backend)
+                : call % turns == turn && hasTurn(call / turns, backend);
     }
 
     private static boolean hasTurn(int number, Backend backend) {
