@@ -148,14 +148,6 @@ public final class TopicStates {
         return ranges;
     }
 
-    /** Returns a place as commands accept it, which is {@code offset:N} if that is known. */
-    public static String position(ServerConnection connection, String partition, Place place) {
-        Long offset =
-                ServerConnection.await(
-                        connection.client().topicOffset(partition, place).otherwiseEmpty());
-        return offset == null ? place.toString() : "offset:" + offset;
-    }
-
     /** Asks about many topics at once, and returns the answers in the order of the names. */
     public static <N, T> void pipelined(
             List<N> names, Function<N, Future<T>> ask, BiConsumer<N, T> answered) {

@@ -4,7 +4,6 @@ import io.walrus.cli.command.PlaceParser;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
-import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.client.Place;
@@ -72,7 +71,7 @@ public final class CursorCommitCommand extends ServerCommand implements Runnable
                     connection.call(
                             word.topicId(states.get(partition)),
                             move(partition, name, present.get(partition), to));
-                    root().note(CursorCommand.moved(connection, partitions, partition, to));
+                    root().note("OK " + (partitions.isSeveral() ? partition + " " : "") + to);
                 });
     }
 
@@ -93,11 +92,7 @@ public final class CursorCommitCommand extends ServerCommand implements Runnable
                     new Reply.Err(
                             ErrorCode.CURSOR_BACK,
                             "cursor %s is at %s in %s and cannot be moved back to %s without --back, so nothing was changed"
-                                    .formatted(
-                                            name,
-                                            TopicStates.position(connection, partition, at),
-                                            partition,
-                                            TopicStates.position(connection, partition, to))));
+                                    .formatted(name, at, partition, to)));
         }
     }
 

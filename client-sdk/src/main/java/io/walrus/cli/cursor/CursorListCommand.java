@@ -35,7 +35,6 @@ final class CursorListCommand extends ServerCommand implements Runnable {
     private static final String MISSED = "missed";
     private static final String BEHIND = "behind";
     private static final String PARTITION = "partition";
-    private static final String POSITION = "position";
 
     @Parameters(paramLabel = "TOPIC", description = TOPIC_OR_PARTITION)
     private String topic;
@@ -59,7 +58,7 @@ final class CursorListCommand extends ServerCommand implements Runnable {
         } else if (cursors.isEmpty()) {
             root().note("EMPTY: " + topic + " has no named cursors");
         } else {
-            root().writeLine(table(connection, partitions, cursors));
+            root().writeLine(table(cursors, partitions.isSeveral()));
         }
     }
 
@@ -101,7 +100,7 @@ final class CursorListCommand extends ServerCommand implements Runnable {
     /** Adds how many entries lie between a cursor and the end of its partition. */
     private static JsonObject withBehind(
             ServerConnection connection, String partition, JsonObject at, TopicEnd end) {
-        Place place = placeOf(at);
+        var place = new Place(at.getInteger("segment"), at.getLong("offset"));
         ReadableEntries range = TopicStates.readable(end.state(), end.place());
         long from = range.topicOffsetOf(place.segment(), place.offset());
         at.put(
@@ -113,10 +112,6 @@ final class CursorListCommand extends ServerCommand implements Runnable {
         return missed > 0 ? at.put(MISSED, missed) : at;
     }
 
-    private static Place placeOf(JsonObject at) {
-        return new Place(at.getInteger("segment"), at.getLong("offset"));
-    }
-
     private static JsonObject summed(List<JsonObject> places) {
         var sums =
                 new JsonObject()
@@ -126,27 +121,15 @@ final class CursorListCommand extends ServerCommand implements Runnable {
                 .put("partitions", new JsonArray(places));
     }
 
-    private static String table(
-            ServerConnection connection,
-            TopicPartitions partitions,
-            Map<String, List<JsonObject>> cursors) {
+    private static String table(Map<String, List<JsonObject>> cursors, boolean isPartitioned) {
         List<String> columns = new ArrayList<>(List.of("segment", "offset", BEHIND));
-        if (partitions.isSeveral()) {
+        if (isPartitioned) {
             columns.add(0, PARTITION);
         }
-        List<JsonObject> all = cursors.values().stream().flatMap(List::stream).toList();
-        if (all.stream().anyMatch(at -> at.containsKey(MISSED))) {
+        if (cursors.values().stream()
+                .flatMap(List::stream)
+                .anyMatch(at -> at.containsKey(MISSED))) {
             columns.add(MISSED);
-        }
-        // OFFSET is the topic offset only in segment 1. Scripts rely on the earlier columns.
-        if (partitions.supportsRecords()
-                && all.stream().anyMatch(at -> placeOf(at).segment() > 1)) {
-            columns.add(POSITION);
-            List<String> names = partitions.names();
-            for (JsonObject at : all) {
-                String partition = names.get(at.getInteger(PARTITION, 0));
-                at.put(POSITION, TopicStates.position(connection, partition, placeOf(at)));
-            }
         }
         TextTable table = new TextTable().words("CURSOR");
         columns.forEach(column -> table.numbers(column.toUpperCase(Locale.ROOT)));

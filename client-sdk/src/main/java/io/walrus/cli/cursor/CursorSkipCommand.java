@@ -9,7 +9,6 @@ import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
-import io.walrus.report.TopicState;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -54,18 +53,26 @@ final class CursorSkipCommand extends ServerCommand implements Runnable {
                 root(),
                 "moves the shared cursor of %s forward, so 'walrus get' will never return the skipped entries"
                         .formatted(topic));
-        for (var each : partitions.states(connection).entrySet()) {
-            String partition = each.getKey();
-            TopicState state = each.getValue();
-            long topicId = word == null ? 0 : word.topicId(state);
-            var at = (Reply.Place) connection.call(topicId, skip(connection, partition, word));
-            var to = new Place(at.segment(), at.offset());
-            root().note(CursorCommand.moved(connection, partitions, partition, to));
-            if (state.missingSegments().size() > state.givenUpSegments().size()) {
-                root().note(
-                                "Only the shared cursor has moved. If the missing segments will not return, run 'walrus cluster accept-loss' for the other readers.");
-            }
-        }
+        partitions
+                .states(connection)
+                .forEach(
+                        (partition, state) -> {
+                            long topicId = word == null ? 0 : word.topicId(state);
+                            var at =
+                                    (Reply.Place)
+                                            connection.call(
+                                                    topicId, skip(connection, partition, word));
+                            root().note(
+                                            "OK "
+                                                    + (partitions.isSeveral()
+                                                            ? partition + " "
+                                                            : "")
+                                                    + new Place(at.segment(), at.offset()));
+                            if (state.missingSegments().size() > state.givenUpSegments().size()) {
+                                root().note(
+                                                "Only the shared cursor has moved. If the missing segments will not return, run 'walrus cluster accept-loss' for the other readers.");
+                            }
+                        });
     }
 
     private static Command.Skip skip(ServerConnection connection, String topic, PlaceParser word) {

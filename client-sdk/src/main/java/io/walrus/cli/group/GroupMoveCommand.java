@@ -69,11 +69,9 @@ final class GroupMoveCommand extends ServerCommand implements Runnable {
 
     private void moveWorkQueue(ServerConnection connection, PlaceParser place) {
         for (Step step : plan(connection, place)) {
-            String from = TopicStates.position(connection, step.partition(), step.from());
-            String to = TopicStates.position(connection, step.partition(), step.to());
             String what =
                     "group %s of %s from %s to %s"
-                            .formatted(group.name(), step.partition(), from, to);
+                            .formatted(group.name(), step.partition(), step.from(), step.to());
             if (isTrial) {
                 root().writeLine("would move " + what);
             } else {

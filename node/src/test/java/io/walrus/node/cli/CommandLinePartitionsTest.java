@@ -134,7 +134,7 @@ class CommandLinePartitionsTest {
         assertThat(run("group move replayed typo end --yes").failedWith(1)).contains("NO_GROUP");
         assertThat(run("group move replayed g end --dry-run").rows())
                 .hasSize(PARTITIONS)
-                .contains("would move group g of replayed@1 from offset:0 to offset:2");
+                .contains("would move group g of replayed@1 from 1:0 to 1:2");
         assertThat(run("group list").rows()).anyMatch(row -> row.startsWith("replayed g 6 "));
 
         run("group move replayed g end --yes").succeeded();
@@ -311,8 +311,7 @@ class CommandLinePartitionsTest {
     void cursorsGroupsAndTrimApplyToEveryPartition() {
         fill("moved");
 
-        assertThat(run("cursor commit moved@1 audit offset:1").succeeded().err())
-                .isEqualTo("OK offset:1\n");
+        run("cursor commit moved@1 audit offset:1").succeeded();
         assertThat(run("cursor list moved").rows())
                 .containsExactly(
                         "CURSOR PARTITION SEGMENT OFFSET BEHIND",

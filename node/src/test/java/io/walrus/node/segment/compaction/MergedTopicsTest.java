@@ -59,8 +59,7 @@ final class MergedTopicsTest {
         assertThat(cli("topic describe plain").out())
                 .containsPattern("\\d+-\\d+ +merged")
                 .doesNotContain("compacted");
-        assertThat(cli("cursor list plain").rows())
-                .contains("slow 2 0 " + (SEGMENTS + 1) + " offset:1");
+        assertThat(cli("cursor list plain").rows()).contains("slow 2 0 " + (SEGMENTS + 1));
         assertThat(cli("group take plain g -n 1 --wait 20s").rows()).containsExactly("second");
         assertThat(cli("tail --from beginning plain").rows()).hasSize(SEGMENTS + 2);
         assertThat(new JsonObject(cluster.ask("STATE plain")).getMap())
