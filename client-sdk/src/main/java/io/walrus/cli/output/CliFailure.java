@@ -12,26 +12,28 @@ public final class CliFailure extends RuntimeException {
     /** As Linux and macOS call it. */
     private static final String BROKEN_PIPE = "Broken pipe";
 
-    private static final CliFailure READER_GONE =
-            new CliFailure(
-                    ExitCode.REFUSED, "cannot write to standard output: the pipe was closed");
+    private enum Kind {
+        FINAL,
+        TEMPORARY,
+        READER_GONE
+    }
 
     private final int exitCode;
-    private final boolean isTemporary;
+    private final Kind kind;
 
     public CliFailure(int exitCode, String message) {
-        this(exitCode, exitCode == ExitCode.UNREACHABLE, message);
+        this(exitCode, exitCode == ExitCode.UNREACHABLE ? Kind.TEMPORARY : Kind.FINAL, message);
     }
 
     /** A node has refused a request with this code. */
     public CliFailure(ErrorCode code, String message) {
-        this(ExitCode.REFUSED, code.mayRetry(), message);
+        this(ExitCode.REFUSED, code.mayRetry() ? Kind.TEMPORARY : Kind.FINAL, message);
     }
 
-    private CliFailure(int exitCode, boolean isTemporary, String message) {
+    private CliFailure(int exitCode, Kind kind, String message) {
         super(FailureWording.inCommands(message), null, false, false);
         this.exitCode = exitCode;
-        this.isTemporary = isTemporary;
+        this.kind = kind;
     }
 
     public static CliFailure of(WalrusClientException failure) {
@@ -54,7 +56,10 @@ public final class CliFailure extends RuntimeException {
     /** Output that cannot be written, because whoever read it is gone or for some other reason. */
     public static CliFailure ofOutput(IOException failure) {
         return BROKEN_PIPE.equals(failure.getMessage())
-                ? READER_GONE
+                ? new CliFailure(
+                        ExitCode.REFUSED,
+                        Kind.READER_GONE,
+                        "cannot write to standard output: the pipe was closed")
                 : new CliFailure(
                         ExitCode.REFUSED,
                         "cannot write to standard output: " + failure.getMessage());
@@ -62,17 +67,17 @@ public final class CliFailure extends RuntimeException {
 
     /** Whether the reader of the output has seen enough, as {@code head} has. */
     public boolean isReaderGone() {
-        return READER_GONE.equals(this);
+        return kind == Kind.READER_GONE;
     }
 
     /** Whether no node was reachable, or one has refused with a retriable code. */
     public boolean isTemporary() {
-        return isTemporary;
+        return kind == Kind.TEMPORARY;
     }
 
     /** Returns the same failure with another sentence after its message. */
     public CliFailure followedBy(String sentence) {
-        return new CliFailure(exitCode, isTemporary, getMessage() + ". " + sentence);
+        return new CliFailure(exitCode, kind, getMessage() + ". " + sentence);
     }
 
     public int exitCode() {
