@@ -15,6 +15,9 @@ public record MemoryPlan(long heapBytes, long budgetBytes) {
     /** One node may lead all partitions of the offsets topic. */
     static final int KAFKA_COORDINATORS = 3;
 
+    /** Producers and Kafka groups keep room to grow, so that a stuck group does not stop them. */
+    static final int HEADROOM_PERCENT = 50;
+
     private static final int UNPLANNED_PERCENT = 15;
 
     /** Any one kind of state can reach its own limit in this part of the heap. */
@@ -57,6 +60,8 @@ public record MemoryPlan(long heapBytes, long budgetBytes) {
     }
 
     /**
+     * Returns the plan for a JVM with this much memory.
+     *
      * @param memoryBytesMax the option, or 0 for a third of the heap, but no more than half of the
      *     direct memory, through which everything is sent
      */

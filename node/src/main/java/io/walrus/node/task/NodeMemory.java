@@ -1,5 +1,7 @@
 package io.walrus.node.task;
 
+import static io.walrus.node.task.MemoryPlan.HEADROOM_PERCENT;
+
 import io.walrus.protocol.FrameParser;
 import java.util.EnumMap;
 import java.util.List;
@@ -83,10 +85,15 @@ public final class NodeMemory {
         this.plan = plan;
         this.clockNanos = clockNanos;
         var shared = new AtomicLong(plan.stateBytes());
-        producers = new StateMemory(plan.producerBytes(), shared);
-        groups = new StateMemory(plan.groupBytes(), shared);
+        producers = new StateMemory(plan.producerBytes(), HEADROOM_PERCENT, shared);
+        groups = new StateMemory(plan.groupBytes(), 0, shared);
         kafkaCoordinators =
-                Stream.generate(() -> new StateMemory(plan.kafkaCoordinatorBytes(), shared))
+                Stream.generate(
+                                () ->
+                                        new StateMemory(
+                                                plan.kafkaCoordinatorBytes(),
+                                                HEADROOM_PERCENT,
+                                                shared))
                         .limit(MemoryPlan.KAFKA_COORDINATORS)
                         .toList();
         for (Use use : Use.values()) {

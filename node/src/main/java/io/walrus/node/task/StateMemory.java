@@ -12,6 +12,7 @@ public final class StateMemory {
     private static final long SMALL_STATE_BYTES = 256 << 10;
 
     private final long bytesMax;
+    private final int headroomPercent;
     private final AtomicLong sharedFreeBytes;
     private final AtomicLong usedBytes = new AtomicLong();
 
@@ -19,13 +20,14 @@ public final class StateMemory {
 
     /** Creates a limit that shares nothing. */
     public StateMemory(long bytesMax) {
-        this(bytesMax, new AtomicLong(bytesMax));
+        this(bytesMax, 0, new AtomicLong(bytesMax));
     }
 
-    StateMemory(long bytesMax, AtomicLong sharedFreeBytes) {
+    StateMemory(long bytesMax, int headroomPercent, AtomicLong sharedFreeBytes) {
         this.bytesMax = bytesMax;
+        this.headroomPercent = headroomPercent;
         this.sharedFreeBytes = sharedFreeBytes;
-        sharedFreeBytes.addAndGet(-atLeastGuaranteed(0));
+        sharedFreeBytes.addAndGet(-claimFor(0));
     }
 
     /** For owners that enforce a limit of their own. */
@@ -44,8 +46,8 @@ public final class StateMemory {
 
     /** The maximum, or less while the other kinds leave no room for it. */
     public long limitBytes() {
-        long room = atLeastGuaranteed(usedBytes.get()) + sharedFreeBytes.get();
-        return Math.min(bytesMax, atLeastGuaranteed(room));
+        long room = claimFor(usedBytes.get()) + sharedFreeBytes.get();
+        return Math.min(bytesMax, Math.max(room, claimFor(0)));
     }
 
     /** Returns whether a state of this size may grow. */
@@ -60,14 +62,16 @@ public final class StateMemory {
     /** Records that a state has grown or shrunk by this many bytes. */
     public void add(long bytes) {
         long used = usedBytes.addAndGet(bytes);
-        sharedFreeBytes.addAndGet(atLeastGuaranteed(used - bytes) - atLeastGuaranteed(used));
+        sharedFreeBytes.addAndGet(claimFor(used - bytes) - claimFor(used));
         long limit = limitBytes();
         if (used < limit && used - bytes >= limit) {
             whenBelowLimit.run();
         }
     }
 
-    private long atLeastGuaranteed(long bytes) {
-        return Math.max(bytes, MemoryPlan.guaranteedBytes(bytesMax));
+    /** The memory that the other kinds must leave to this one while it uses this many bytes. */
+    private long claimFor(long bytes) {
+        long withHeadroom = Math.min(bytesMax, bytes + bytes * headroomPercent / 100);
+        return Math.max(bytes, Math.max(withHeadroom, MemoryPlan.guaranteedBytes(bytesMax)));
     }
 }
