@@ -280,7 +280,7 @@ public final class WalrusNode {
         if (local == null) {
             throw notRunning("client()");
         }
-        return WalrusClient.over(wiring.vertx(), local, own);
+        return WalrusClient.over(wiring.resources().vertx(), local, own);
     }
 
     private IllegalStateException notRunning(String method) {
@@ -315,7 +315,7 @@ public final class WalrusNode {
      * has completed.
      */
     public int httpPort() {
-        return wiring.httpPort();
+        return wiring.console().port();
     }
 
     /**
@@ -334,17 +334,17 @@ public final class WalrusNode {
      * @throws IllegalArgumentException if the node has no such listener
      */
     public int clientPortOf(String listener) {
-        return wiring.listeners().clientPortOf(listener);
+        return wiring.resources().listeners().clientPortOf(listener);
     }
 
     /** Like {@link #clientPortOf}, for Kafka clients. */
     public int kafkaPortOf(String listener) {
-        return wiring.listeners().kafkaPortOf(listener);
+        return wiring.resources().listeners().kafkaPortOf(listener);
     }
 
     /** Like {@link #clientPortOf}, for the addresses that the listener advertises. */
     public ListenerAddresses addressesOf(String listener) {
-        return wiring.listeners().addressesOf(listener);
+        return wiring.resources().listeners().addressesOf(listener);
     }
 
     /**
@@ -355,12 +355,12 @@ public final class WalrusNode {
      *     completed
      */
     public String kafkaBootstrapServers() {
-        return wiring.kafka().advertised();
+        return wiring.resources().kafka().advertised();
     }
 
     /** Returns the number of open connections on all listeners. */
     public int connections() {
-        return wiring.clientConnections().open();
+        return wiring.resources().clientConnections().open();
     }
 
     /** Returns the Raft port. The value is available once {@link #start} has completed. */
@@ -374,7 +374,7 @@ public final class WalrusNode {
     }
 
     NodeMemory memory() {
-        return wiring.memory();
+        return wiring.resources().memory();
     }
 
     Set<Integer> liveNodes() {

@@ -27,14 +27,15 @@ class ArchitecturePageTest {
     void tableOfLayersNamesExactlyThePackagesOfTheNode() throws IOException {
         List<String> packages =
                 sources().stream()
-                        .filter(file -> file.getNameCount() > 1)
-                        .map(file -> file.getName(0).toString())
+                        .map(
+                                file ->
+                                        file.getNameCount() > 1
+                                                ? file.getName(0).toString()
+                                                : "io.walrus.node")
                         .distinct()
                         .toList();
 
-        assertThat(namesIn("## Layers", "(?m)^\\| `(\\w+)`"))
-                .hasSize(12)
-                .containsExactlyInAnyOrderElementsOf(packages);
+        assertThat(layers()).hasSize(14).containsExactlyInAnyOrderElementsOf(packages);
     }
 
     @Test
@@ -49,6 +50,11 @@ class ArchitecturePageTest {
         }
 
         assertThat(classes).isNotEmpty().isSubsetOf(namesIn("### Clocks and timers", "`(\\w+)`"));
+    }
+
+    /** Returns the layers of the node, from the top down. */
+    static List<String> layers() throws IOException {
+        return namesIn("## Layers", "(?m)^\\| `([\\w.]+)`");
     }
 
     private static List<String> namesIn(String heading, String regex) throws IOException {

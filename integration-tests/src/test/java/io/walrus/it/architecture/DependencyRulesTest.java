@@ -17,7 +17,10 @@ import io.vertx.core.Promise;
 import io.walrus.node.WalrusNode;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,9 +32,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Packages import only what {@link ModuleMap} allows. */
+/** Packages import only what {@link ModuleMap} and the order of the layers allow. */
 @Tag("slow")
 class DependencyRulesTest {
+
+    private static final String NODE = "io.walrus.node.";
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter()
@@ -54,7 +59,7 @@ class DependencyRulesTest {
 
     private static final List<String> BELOW_ADAPTERS =
             Stream.of(
-                            "plane",
+                            "peer",
                             "routing",
                             "operation",
                             "segment",
@@ -62,8 +67,7 @@ class DependencyRulesTest {
                             "observe",
                             "task",
                             "assembly.data",
-                            "assembly.maintenance",
-                            "assembly.membership")
+                            "adapter.membership")
                     .map(name -> "io.walrus.node." + name + "..")
                     .toList();
 
@@ -102,6 +106,44 @@ class DependencyRulesTest {
     private static String lineOf(JavaClass from) {
         String topLevel = from.getName().replaceFirst("\\$.*", "");
         return ALLOWED.containsKey(topLevel) ? topLevel : from.getPackageName();
+    }
+
+    @Test
+    void layersOfTheNodeImportOnlyDownward() throws IOException {
+        assertThat(upwardImports(ArchitecturePageTest.layers()))
+                .as("imports against the order of the layers in architecture.md")
+                .isEmpty();
+    }
+
+    @Test
+    void upwardImportIsReported() throws IOException {
+        var layers = new ArrayList<>(ArchitecturePageTest.layers());
+        Collections.swap(layers, layers.indexOf("operation"), layers.indexOf("routing"));
+
+        assertThat(upwardImports(layers)).contains("RoutedDataPlane -> Router");
+    }
+
+    private static Set<String> upwardImports(List<String> layersFromTop) {
+        var found = new TreeSet<String>();
+        for (JavaClass from : CLASSES.that(resideInAnyPackage(NODE + "."))) {
+            int own = layersFromTop.indexOf(layerOf(from));
+            from.getDirectDependenciesFromSelf().stream()
+                    .map(dependency -> dependency.getTargetClass().getBaseComponentType())
+                    .filter(to -> to.getName().startsWith(NODE))
+                    .filter(to -> layersFromTop.indexOf(layerOf(to)) < own)
+                    .forEach(to -> found.add(from.getSimpleName() + " -> " + to.getSimpleName()));
+        }
+        return found;
+    }
+
+    /** The root package is public API, so its classes cannot move to their layers. */
+    private static String layerOf(JavaClass type) {
+        String name = type.getName().substring(NODE.length()).replaceFirst("[.$].*", "");
+        return switch (name) {
+            case "NodeMain" -> "command";
+            case "NodeOptions" -> "options";
+            default -> type.getPackageName().startsWith(NODE) ? name : "io.walrus.node";
+        };
     }
 
     @Test
@@ -166,7 +208,7 @@ class DependencyRulesTest {
         var found = new TreeSet<String>();
         for (JavaClass from : CLASSES) {
             String name = from.getName().replaceFirst("\\$.*", "");
-            if (name.matches("io.walrus.node.(?!adapter|routing|command).*")
+            if (name.matches("io.walrus.node.(?!adapter(?!.membership)|routing|peer|command).*")
                     && from.getDirectDependenciesFromSelf().stream()
                             .anyMatch(dependency -> isWire(dependency.getTargetClass()))) {
                 found.add(name.substring(name.lastIndexOf('.') + 1));

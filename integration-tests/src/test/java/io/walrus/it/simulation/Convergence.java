@@ -42,7 +42,9 @@ final class Convergence {
         for (Optional<String> flaw = flaw(); flaw.isPresent(); flaw = flaw()) {
             if (time.millis() > end) {
                 List<List<Stalls.Stall>> stalls =
-                        cluster.serving().stream().map(node -> node.plane().stalls()).toList();
+                        cluster.serving().stream()
+                                .map(node -> node.plane().observed().stalls().stalled())
+                                .toList();
                 throw new AssertionError(
                         "%d s after the last fault, %s; stalls: %s"
                                 .formatted(MILLIS_MAX / 1_000, flaw.get(), stalls));
@@ -74,7 +76,7 @@ final class Convergence {
             if (!node.get().store().cursors().damaged().isEmpty()) {
                 return Optional.of("node " + machine.id + " has a damaged cursor log");
             }
-            if (!node.get().plane().stalls().isEmpty()
+            if (!node.get().plane().observed().stalls().stalled().isEmpty()
                     || !node.get().store().replicas().damaged().isEmpty()) {
                 return Optional.of(
                         "node "

@@ -68,7 +68,7 @@ final class KafkaPorts {
         return new SocketlessListener(
                 new KafkaFrontEnd.Node(
                         member.holder,
-                        node.plane(),
+                        node.plane().requests(),
                         member,
                         member::live,
                         node.process(),

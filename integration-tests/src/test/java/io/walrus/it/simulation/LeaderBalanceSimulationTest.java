@@ -183,6 +183,7 @@ final class LeaderBalanceSimulationTest {
                 .run(
                         () ->
                                 node.plane()
+                                        .requests()
                                         .dataPlane()
                                         .create(
                                                 new NewTopic(
@@ -219,7 +220,7 @@ final class LeaderBalanceSimulationTest {
 
     private static long transfers(Cluster cluster) {
         return cluster.serving().stream()
-                .mapToLong(node -> node.plane().rebalancing().leaderTransfers())
+                .mapToLong(node -> node.plane().observed().rebalancer().report().leaderTransfers())
                 .sum();
     }
 

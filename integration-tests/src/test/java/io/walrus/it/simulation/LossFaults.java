@@ -80,7 +80,7 @@ final class LossFaults {
         machine.kill();
         time.runFor(TAKEOVER_MILLIS);
         Node node = time.oneOf(cluster.serving());
-        Losses losses = node.plane().losses();
+        Losses losses = node.plane().membership().losses();
         String store = cluster.consensus.state().node(machine.id).orElseThrow().storeId();
         cluster.levels.expect(FeatureLevel.RECOVERY);
         await(losses.beforeRemoval(machine.id, true));

@@ -45,9 +45,17 @@ final class MembershipFaults {
                             time.note("FAULT: node " + node.id() + " leaves");
                             LeaseHolder self = node.member().holder;
                             node.plane()
+                                    .membership()
                                     .drain()
-                                    .thenCompose(drained -> node.plane().transferLeadership())
-                                    .thenCompose(transferred -> node.plane().copyToOthers())
+                                    .request()
+                                    .thenCompose(
+                                            drained -> node.plane().membership().transfer().begin())
+                                    .thenCompose(
+                                            transferred ->
+                                                    node.plane()
+                                                            .membership()
+                                                            .replication()
+                                                            .copyToOthers())
                                     .thenRun(
                                             () ->
                                                     takeOut(

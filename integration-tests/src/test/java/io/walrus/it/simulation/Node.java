@@ -230,8 +230,10 @@ final class Node {
                         cluster.scrubbing);
         health =
                 new NodeHealthCheck(
-                        cluster, member, new HealthCheck.Parts(plane, store, peers, memory));
-        Maintenance maintenance = plane.maintenance();
+                        cluster,
+                        member,
+                        new HealthCheck.Parts(plane.observed(), store, peers, memory));
+        Maintenance maintenance = plane.routing().maintenance();
         member.onChange(maintenance::onChange);
         maintenance.start();
         maintenance.startTimers(process, options.leaseSyncMillis(), options.monitorMillis());
@@ -244,7 +246,9 @@ final class Node {
             return;
         }
         if (command instanceof Command.Metrics) {
-            answer.accept(new Reply.Json(ReportJson.write(plane().survey().report()).encode()));
+            answer.accept(
+                    new Reply.Json(
+                            ReportJson.write(plane().observed().survey().report()).encode()));
             return;
         }
         if (command instanceof Command.Health) {

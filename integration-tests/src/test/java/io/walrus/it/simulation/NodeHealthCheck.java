@@ -232,7 +232,7 @@ final class NodeHealthCheck implements HealthCheck.Member {
     @Override
     public ReplicaCounts replicaCounts() {
         ReplicaCounts known = census.count(this::view, this::liveNodes).replicas();
-        int lagging = parts.plane().laggingSegments().size();
+        int lagging = parts.plane().replication().laggingSegments().size();
         return new ReplicaCounts(
                 known.segments() + lagging, known.replicas() + lagging, known.lost(), lagging);
     }

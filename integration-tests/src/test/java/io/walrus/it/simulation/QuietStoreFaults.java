@@ -96,7 +96,7 @@ final class QuietStoreFaults {
 
     /** The first node scrubs the objects. */
     private void awaitScrub() {
-        Scrubber scrubber = cluster.serving().get(0).plane().scrubber();
+        Scrubber scrubber = cluster.serving().get(0).plane().observed().scrubber();
         await("the end of the scrub", () -> scrubber.report().running().isEmpty());
         await(
                 "the end of the scrub of the objects",

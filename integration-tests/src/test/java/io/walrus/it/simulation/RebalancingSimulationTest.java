@@ -95,7 +95,8 @@ final class RebalancingSimulationTest {
     }
 
     private static boolean isMoving(Node node) {
-        return node.plane().rebalancing().pendingBytes() > 0 && !node.plane().copying().isEmpty();
+        return node.plane().observed().rebalancer().report().pendingBytes() > 0
+                && !node.plane().observed().replication().copying().isEmpty();
     }
 
     @Test
@@ -114,7 +115,13 @@ final class RebalancingSimulationTest {
                     grow(cluster, 4);
                     time.runFor(20_000);
                     assertThat(stored(cluster)).doesNotContainKey(4);
-                    assertThat(node(cluster, 4).plane().rebalancing().waitingFor())
+                    assertThat(
+                                    node(cluster, 4)
+                                            .plane()
+                                            .observed()
+                                            .rebalancer()
+                                            .report()
+                                            .waitingFor())
                             .contains("walrus cluster upgrade");
 
                     cluster.levels.upgrade(FeatureLevel.NEWEST);
@@ -144,7 +151,13 @@ final class RebalancingSimulationTest {
 
                     assertThat(cluster.consensus.state().featureLevel())
                             .isLessThan(FeatureLevel.OPERATIONS);
-                    assertThat(node(cluster, 4).plane().rebalancing().waitingFor())
+                    assertThat(
+                                    node(cluster, 4)
+                                            .plane()
+                                            .observed()
+                                            .rebalancer()
+                                            .report()
+                                            .waitingFor())
                             .contains("walrus cluster upgrade");
                 });
     }
@@ -167,7 +180,13 @@ final class RebalancingSimulationTest {
 
                     assertThat(cluster.consensus.state().featureLevel())
                             .isEqualTo(FeatureLevel.FIRST);
-                    assertThat(node(cluster, 2).plane().rebalancing().waitingFor())
+                    assertThat(
+                                    node(cluster, 2)
+                                            .plane()
+                                            .observed()
+                                            .rebalancer()
+                                            .report()
+                                            .waitingFor())
                             .contains("walrus cluster upgrade");
                 });
     }
@@ -192,7 +211,14 @@ final class RebalancingSimulationTest {
                     settle(cluster);
 
                     assertThat(cluster.serving())
-                            .anyMatch(node -> node.plane().rebalancing().droppedReplicas() > 0);
+                            .anyMatch(
+                                    node ->
+                                            node.plane()
+                                                            .observed()
+                                                            .rebalancer()
+                                                            .report()
+                                                            .droppedReplicas()
+                                                    > 0);
                 });
     }
 
@@ -274,7 +300,14 @@ final class RebalancingSimulationTest {
                                     segments(cluster.consensus.state())
                                             .filter(segment -> !segment.isSealedEmpty()))
                             .allMatch(segment -> segment.replicas().contains(3));
-                    assertThat(node(cluster, 1).plane().rebalancing().misplacedSegments()).isZero();
+                    assertThat(
+                                    node(cluster, 1)
+                                            .plane()
+                                            .observed()
+                                            .rebalancer()
+                                            .report()
+                                            .misplacedSegments())
+                            .isZero();
                 });
     }
 

@@ -144,13 +144,16 @@ final class Script {
     }
 
     List<Stalls.Stall> stalls() {
-        return cluster.serving().stream().flatMap(node -> node.plane().stalls().stream()).toList();
+        return cluster.serving().stream()
+                .flatMap(node -> node.plane().observed().stalls().stalled().stream())
+                .toList();
     }
 
     /** Begins no pass of compaction for this long; 0 ends the pause. */
     void pauseCleaners(String topic, long millis) {
         var partition = StoredTopic.of(cluster.consensus.state().topic(topic).orElseThrow());
-        cluster.serving().forEach(node -> node.plane().cleaner().pause(partition, 0, millis));
+        cluster.serving()
+                .forEach(node -> node.plane().observed().cleaner().pause(partition, 0, millis));
     }
 
     void backUp(Path dir) {

@@ -213,7 +213,9 @@ final class ScriptedCleanerTest {
                     time.runFor(1);
                     // A pause of no length makes each node check the partition.
                     script.pauseCleaners(TOPIC, 0);
-                    script.cluster.serving().forEach(one -> one.plane().cleaner().ticker().tick());
+                    script.cluster
+                            .serving()
+                            .forEach(one -> one.plane().observed().cleaner().ticker().tick());
                     time.runFor(5_000);
 
                     assertThat(stored(script)).containsExactly("22 a=11", "23 b=11");

@@ -144,6 +144,6 @@ final class ScriptedCompressionTest {
     }
 
     private static PackReport report(Machine machine) {
-        return machine.running().orElseThrow().plane().packing();
+        return machine.running().orElseThrow().plane().observed().packer().report();
     }
 }

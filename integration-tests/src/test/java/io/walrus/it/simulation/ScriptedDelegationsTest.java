@@ -125,7 +125,7 @@ class ScriptedDelegationsTest {
                 script -> {
                     Delegation held = delegation(script).orElseThrow();
                     Node node = coordinator(script).running().orElseThrow();
-                    node.process().run(() -> node.plane().transferLeadership());
+                    node.process().run(() -> node.plane().membership().transfer().begin());
                     time.runFor(300);
                     assertThat(coordinator(script).id).isNotEqualTo(node.id());
                     assertAt(script, 1, offset);

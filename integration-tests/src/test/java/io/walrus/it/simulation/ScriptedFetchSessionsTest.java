@@ -138,7 +138,11 @@ final class ScriptedFetchSessionsTest {
                         time.runFor(1_000);
 
                         assertThat(budgetOf(script).usedBytes()).isZero();
-                        assertThat(node.plane().waiters().isAwaited(Waiters.Event.ENTRIES, A))
+                        assertThat(
+                                        node.plane()
+                                                .requests()
+                                                .waiters()
+                                                .isAwaited(Waiters.Event.ENTRIES, A))
                                 .isFalse();
                     }
                 });

@@ -261,9 +261,17 @@ final class ScriptedGenerationsTest {
 
                     script.clients.await(
                             Future.fromCompletionStage(
-                                    plane.drain()
-                                            .thenCompose(drained -> plane.transferLeadership())
-                                            .thenCompose(moved -> plane.copyToOthers())));
+                                    plane.membership()
+                                            .drain()
+                                            .request()
+                                            .thenCompose(
+                                                    drained ->
+                                                            plane.membership().transfer().begin())
+                                            .thenCompose(
+                                                    moved ->
+                                                            plane.membership()
+                                                                    .replication()
+                                                                    .copyToOthers())));
                     faults.replaceDisks(List.of(only));
 
                     assertThat(read(script)).containsExactly("1 a=2");

@@ -341,7 +341,10 @@ final class ScriptedHealthTest {
                 script -> {
                     Node node = script.cluster.serving().get(0);
                     script.clients.insist(new Command.Factor(1));
-                    node.plane().dataPlane().create(new NewTopic(OffsetsTopic.NAME, 3, 1));
+                    node.plane()
+                            .requests()
+                            .dataPlane()
+                            .create(new NewTopic(OffsetsTopic.NAME, 3, 1));
                     time.runFor(2_000);
 
                     loseStateOf(script, OffsetsTopic.NAME, "committed offsets");

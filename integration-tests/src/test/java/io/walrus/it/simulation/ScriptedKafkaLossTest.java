@@ -35,7 +35,7 @@ final class ScriptedKafkaLossTest {
                     }
 
                     Node asked = leader(script, partition).running().orElseThrow();
-                    assertThat(asked.plane().failingRequests().stuck())
+                    assertThat(asked.plane().observed().failingRequests().stuck())
                             .singleElement()
                             .asString()
                             .contains("Kafka's Fetch on " + TOPIC);

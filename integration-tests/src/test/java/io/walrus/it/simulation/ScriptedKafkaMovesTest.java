@@ -109,10 +109,23 @@ final class ScriptedKafkaMovesTest {
     private static Future<?> drainForAMoment(Script script) {
         Node node = script.cluster.anyMachine().running().orElseThrow();
         node.process()
-                .run(() -> node.plane().drain().thenRun(() -> node.plane().transferLeadership()));
+                .run(
+                        () ->
+                                node.plane()
+                                        .membership()
+                                        .drain()
+                                        .request()
+                                        .thenRun(
+                                                () ->
+                                                        node.plane()
+                                                                .membership()
+                                                                .transfer()
+                                                                .begin()));
         return script.clients
                 .sleep(1_000)
-                .onSuccess(slept -> node.process().run(() -> node.plane().undrain()));
+                .onSuccess(
+                        slept ->
+                                node.process().run(() -> node.plane().membership().drain().undo()));
     }
 
     @Test

@@ -321,7 +321,8 @@ final class ScriptedKafkaOffsetsTest {
 
     private OffsetsState storedState() {
         Node node = script.cluster.machine(kafka.groupCoordinator()).running().orElseThrow();
-        var stored = node.plane().committedOffsets().stored(CoordinatorTopic.indexOf(GROUP));
+        var stored =
+                node.plane().requests().committedOffsets().stored(CoordinatorTopic.indexOf(GROUP));
         return script.clients.await(Future.fromCompletionStage(stored)).state();
     }
 

@@ -62,11 +62,15 @@ final class ScriptedKafkaReplicasTest {
                                 .run(
                                         () ->
                                                 node.plane()
+                                                        .membership()
                                                         .drain()
+                                                        .request()
                                                         .thenRun(
                                                                 () ->
                                                                         node.plane()
-                                                                                .transferLeadership()));
+                                                                                .membership()
+                                                                                .transfer()
+                                                                                .begin()));
                     } else {
                         third.kill();
                     }

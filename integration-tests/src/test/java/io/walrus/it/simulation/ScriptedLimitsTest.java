@@ -58,7 +58,7 @@ final class ScriptedLimitsTest {
     }
 
     private static Limits limits(Script script) {
-        return script.cluster.serving().get(0).plane().limits();
+        return script.cluster.serving().get(0).plane().observed().limits();
     }
 
     private static Command request(String text) {

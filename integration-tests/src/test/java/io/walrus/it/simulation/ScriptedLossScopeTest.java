@@ -35,6 +35,7 @@ final class ScriptedLossScopeTest {
                             .serving()
                             .get(0)
                             .plane()
+                            .requests()
                             .dataPlane()
                             .create(new NewTopic(OffsetsTopic.NAME, 1, 1));
                     time.runFor(2_000);

@@ -422,6 +422,7 @@ final class ScriptedLossTest {
                 .serving()
                 .get(0)
                 .plane()
+                .requests()
                 .dataPlane()
                 .append(TOPIC, request, (count, outcome) -> result.complete(outcome));
         return script.clients.await(Future.fromCompletionStage(result));

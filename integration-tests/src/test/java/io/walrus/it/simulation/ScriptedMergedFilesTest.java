@@ -297,6 +297,7 @@ final class ScriptedMergedFilesTest {
         var stored = new CompletableFuture<Integer>();
         node(script.cluster.machine(1))
                 .plane()
+                .requests()
                 .dataPlane()
                 .append(TOPIC, request, (count, outcome) -> stored.complete(count));
         script.clients.await(Future.fromCompletionStage(stored));

@@ -312,6 +312,7 @@ final class ScriptedPlacesTest {
                             var sink = EntryCollector.of(EntryForm.PAYLOAD, 10, 100);
                             var read =
                                     node.plane()
+                                            .requests()
                                             .reads()
                                             .collect(before, new CursorPosition(segment, 0), sink);
                             assertThat(

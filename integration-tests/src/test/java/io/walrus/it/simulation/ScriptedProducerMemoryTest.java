@@ -114,7 +114,14 @@ final class ScriptedProducerMemoryTest {
                     var refusal = (Reply.Err) send(script, record(next, 0));
                     assertThat(refusal.code().mayRetry()).isTrue();
                     assertThat(refusal.message()).contains("producer_memory");
-                    assertThat(script.cluster.serving().get(0).plane().limits().nearOrReached())
+                    assertThat(
+                                    script.cluster
+                                            .serving()
+                                            .get(0)
+                                            .plane()
+                                            .observed()
+                                            .limits()
+                                            .nearOrReached())
                             .anyMatch(
                                     usage ->
                                             usage.limit() == Limit.PRODUCER_MEMORY

@@ -121,7 +121,10 @@ final class ScriptedReadsTest {
                 .run(
                         () ->
                                 Future.fromCompletionStage(
-                                                node.plane().reads().collect(topic, from, sink))
+                                                node.plane()
+                                                        .requests()
+                                                        .reads()
+                                                        .collect(topic, from, sink))
                                         .onComplete(batch));
         return batch.future();
     }

@@ -109,7 +109,9 @@ final class ScriptedRenumberingTest {
                     write(script, 0, 3);
                     script.clients.insist(new GroupCommand.Set(TOPIC, "g", 1, 0, 0, "dead"));
                     time.runFor(5_000);
-                    script.cluster.serving().forEach(node -> node.plane().cleaner().stop());
+                    script.cluster
+                            .serving()
+                            .forEach(node -> node.plane().observed().cleaner().stop());
                     long generation = topic(script).compaction().orElseThrow().generation() + 1;
                     Member leader = script.cluster.consensus.leader().orElseThrow();
                     leader.propose(new BeginCompaction(TOPIC, topic(script).id(), generation));

@@ -69,7 +69,11 @@ final class ScriptedRetentionTest {
                             .extracting(
                                     node ->
                                             Math.round(
-                                                    node.plane().survey().clock().skewMillis()
+                                                    node.plane()
+                                                                    .observed()
+                                                                    .survey()
+                                                                    .clock()
+                                                                    .skewMillis()
                                                             / 1_000.0))
                             .containsExactly(0L, error / 1_000, 0L);
 

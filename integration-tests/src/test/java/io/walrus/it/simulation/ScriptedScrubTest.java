@@ -375,7 +375,7 @@ final class ScriptedScrubTest {
     }
 
     private static Scrubber scrubber(Machine machine) {
-        return node(machine).plane().scrubber();
+        return node(machine).plane().observed().scrubber();
     }
 
     private static Node node(Machine machine) {

@@ -123,7 +123,13 @@ final class ScriptedStateReplicasTest {
     private void create(Script script, NewTopic topic) {
         script.clients.await(
                 Future.fromCompletionStage(
-                        script.cluster.serving().get(0).plane().dataPlane().create(topic)));
+                        script.cluster
+                                .serving()
+                                .get(0)
+                                .plane()
+                                .requests()
+                                .dataPlane()
+                                .create(topic)));
         time.runFor(500);
     }
 

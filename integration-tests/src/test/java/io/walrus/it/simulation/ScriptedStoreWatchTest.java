@@ -68,7 +68,7 @@ final class ScriptedStoreWatchTest {
                     tiered.cluster.machine(1).kill();
                     tiered.store.set(SimulatedStore.Condition.UP);
                     time.runFor(5_000);
-                    node(tiered, 2).plane().scrubber().start();
+                    node(tiered, 2).plane().observed().scrubber().start();
                     assertThat(awaitScrub(tiered, 2).readObjects()).isGreaterThanOrEqualTo(2);
 
                     tiered.cluster.machine(1).start();
@@ -171,7 +171,7 @@ final class ScriptedStoreWatchTest {
     }
 
     private static ScrubReport.Node report(TieredScript tiered, int id) {
-        return node(tiered, id).plane().scrubber().report();
+        return node(tiered, id).plane().observed().scrubber().report();
     }
 
     private static Node node(TieredScript tiered, int id) {

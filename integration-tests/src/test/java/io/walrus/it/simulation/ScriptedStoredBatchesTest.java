@@ -123,6 +123,7 @@ final class ScriptedStoredBatchesTest {
                 .running()
                 .orElseThrow()
                 .plane()
+                .requests()
                 .dataPlane()
                 .append(TOPIC, request, (entries, outcome) -> stored.complete(entries));
         assertThat(script.clients.await(Future.fromCompletionStage(stored))).isEqualTo(count);

@@ -52,7 +52,12 @@ final class ScriptedWriteFaultsTest {
                     time.runFor(HANDOVER_MILLIS);
 
                     assertThat(DiskFaults.ledBy(script.cluster, sick)).isEmpty();
-                    assertThat(nodeOf(script.replicas().get(0)).plane().survey().writeFaults())
+                    assertThat(
+                                    nodeOf(script.replicas().get(0))
+                                            .plane()
+                                            .observed()
+                                            .survey()
+                                            .writeFaults())
                             .isEqualTo(Map.of(sick.id, fault));
                     assertThat(append(script, sick, TOPIC, "through the sick node"))
                             .isInstanceOf(Reply.Place.class);
@@ -341,13 +346,13 @@ final class ScriptedWriteFaultsTest {
                     Machine sick = script.replicas().get(0);
                     inject(script, sick, WriteFault.DISK_FULL);
                     time.runFor(HANDOVER_MILLIS);
-                    nodeOf(sick).plane().drain();
+                    nodeOf(sick).plane().membership().drain().request();
 
                     DiskFaults.repair(sick);
                     time.runFor(HANDOVER_MILLIS);
                     assertThat(state(script).draining()).containsExactly(sick.id);
 
-                    nodeOf(sick).plane().undrain();
+                    nodeOf(sick).plane().membership().drain().undo();
                     time.runFor(1_000);
                     assertThat(state(script).draining()).isEmpty();
                 });
@@ -362,7 +367,7 @@ final class ScriptedWriteFaultsTest {
                     inject(script, sick, WriteFault.DISK_FULL);
                     time.runFor(HANDOVER_MILLIS);
 
-                    nodeOf(sick).plane().undrain();
+                    nodeOf(sick).plane().membership().drain().undo();
                     time.runFor(1_000);
 
                     assertThat(state(script).draining()).containsExactly(sick.id);

@@ -10,9 +10,11 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.adapter.console.ConsoleVerticle;
+import io.walrus.node.adapter.spi.RequestParts;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.observe.event.EventLog;
 import io.walrus.node.observe.health.DiskForecast;
+import io.walrus.node.observe.health.ObservedParts;
 import io.walrus.node.observe.metrics.MetricsFanOut;
 import io.walrus.node.observe.metrics.NodeMetrics;
 import io.walrus.node.observe.page.ClusterQuery;
@@ -145,9 +147,10 @@ public final class NodeConsole {
                         source,
                         () -> Optional.ofNullable(wiring.localTransport()),
                         new RequestLogins(
-                                wiring.access(), ConfiguredListeners.of(options).get(0).logins()),
+                                wiring.resources().access(),
+                                ConfiguredListeners.of(options).get(0).logins()),
                         status.httpConnections(),
-                        new MemoryBudget(wiring.memory().plan().httpBytes()));
+                        new MemoryBudget(wiring.resources().memory().plan().httpBytes()));
         return deployer.deploy(verticle, ThreadingModel.EVENT_LOOP)
                 .onSuccess(deployed -> opened(verticle))
                 .<Void>mapEmpty()
@@ -180,7 +183,7 @@ public final class NodeConsole {
     }
 
     /** The node is a member and serves: what changes from now on are events. */
-    void serving(DataPlaneWiring plane, Scheduler scheduler) {
+    void serving(ObservedParts plane, Scheduler scheduler) {
         status.serve(plane, scheduler);
         wiring.metadata().onChange(status::onChange);
         if (isWanted()) {
@@ -202,12 +205,12 @@ public final class NodeConsole {
     private final class WiredSource implements ClusterQuery.Source {
         @Override
         public CompletionStage<DataPlane> plane() {
-            return serving(wiring.dataPlane()).thenApply(DataPlaneWiring::dataPlane);
+            return serving(requests()).thenApply(RequestParts::dataPlane);
         }
 
         @Override
         public CompletionStage<Transactions> transactions() {
-            return serving(wiring.dataPlane()).thenApply(DataPlaneWiring::transactions);
+            return serving(requests()).thenApply(RequestParts::transactions);
         }
 
         @Override
@@ -227,20 +230,24 @@ public final class NodeConsole {
         }
     }
 
+    private Optional<RequestParts> requests() {
+        return wiring.dataPlane().map(DataPlaneWiring::requests);
+    }
+
     private List<CommittedOffset> committedOffsets() {
-        return wiring.dataPlane()
+        return requests()
                 .map(plane -> plane.committedOffsets().coordinatedHere())
                 .orElse(List.of());
     }
 
     private CompletionStage<List<KafkaGroup>> kafkaGroups() {
-        return wiring.dataPlane()
+        return requests()
                 .map(plane -> plane.committedOffsets().groupsHere())
                 .orElseGet(() -> CompletableFuture.completedStage(List.of()));
     }
 
     /** The port that is listened on; -1 if none. */
-    int port() {
+    public int port() {
         return port;
     }
 }

@@ -14,6 +14,7 @@ import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.metadata.raft.classpath.HostLibraries;
 import io.walrus.node.NodeOptions;
+import io.walrus.node.adapter.membership.AddressPublisher;
 import io.walrus.node.adapter.membership.RaftMembershipChanges;
 import io.walrus.node.adapter.spi.KafkaFrontEnd;
 import io.walrus.node.adapter.tcp.BatchChecks;
@@ -24,6 +25,7 @@ import io.walrus.node.adapter.tcp.ProtocolVerticle;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.observe.WalrusVersion;
 import io.walrus.node.observe.health.DiskForecast;
+import io.walrus.node.observe.health.ObservedParts;
 import io.walrus.node.observe.report.NodeReports;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.observe.status.OpenFiles;
@@ -83,6 +85,16 @@ import java.util.function.LongSupplier;
  */
 public final class NodeWiring {
 
+    /** The parts that exist even before the node starts. */
+    public record Resources(
+            Vertx vertx,
+            NodeMemory memory,
+            ConnectionCounts clientConnections,
+            SecurityFiles security,
+            AccessControl access,
+            NodeListeners listeners,
+            KafkaPort kafka) {}
+
     private static final System.Logger LOG = System.getLogger(NodeWiring.class.getName());
     private static final long LEASE_SYNC_MILLIS = 100;
     private static final long READY_MILLIS_MAX = 60_000;
@@ -112,6 +124,7 @@ public final class NodeWiring {
     private volatile RaftMetadata metadata;
     private final Promise<Void> left = Promise.promise();
     private volatile RoutingVerticle routing;
+    private volatile DataPlaneWiring plane;
     private volatile RaftMembershipChanges membership;
     private volatile SegmentStore store;
     private volatile LocalVerticle local;
@@ -215,14 +228,6 @@ public final class NodeWiring {
         peers().ifPresent(PeerLinks::reconnect);
     }
 
-    AccessControl access() {
-        return access;
-    }
-
-    SecurityFiles security() {
-        return security;
-    }
-
     /** The metadata member checks Protobuf too, but only after the log has been created. */
     private Future<Void> checkLibraries() {
         return vertx.executeBlocking(
@@ -246,7 +251,7 @@ public final class NodeWiring {
                                 OptionRules.parseStorage(options.storage()),
                                 PackOptions.at(options.compressionRate())),
                         leasedWrites,
-                        segment -> console.timed(plane().rollOver(segment)),
+                        segment -> console.timed(plane.rollOver(segment)),
                         console.storageObserver(),
                         scheduler);
 
@@ -284,7 +289,7 @@ public final class NodeWiring {
                         () -> {
                             console.sampleDisk();
                             store.closeIdleFiles();
-                            dataPlane().ifPresent(plane -> plane.limits().warn(options.nodeId()));
+                            observed().ifPresent(open -> open.limits().warn(options.nodeId()));
                             return null;
                         },
                         false)
@@ -311,12 +316,12 @@ public final class NodeWiring {
         return open == null ? null : new LocalTransport(open.open());
     }
 
-    public NodeConsole console() {
-        return console;
+    public Resources resources() {
+        return new Resources(vertx, memory, clientConnections, security, access, listeners, kafka);
     }
 
-    public Vertx vertx() {
-        return vertx;
+    public NodeConsole console() {
+        return console;
     }
 
     private Future<Void> listenForClients(ProtocolVerticle.Services open) {
@@ -463,7 +468,7 @@ public final class NodeWiring {
                         routingOptions,
                         peerOptions,
                         scheduler,
-                        peers -> withMembership(newPlane(peers, routingOptions, balance)));
+                        peers -> openPlane(peers, routingOptions, balance));
         return parts.deploy(
                         outOfMemory.watched(routing),
                         ThreadingModel.EVENT_LOOP,
@@ -471,29 +476,29 @@ public final class NodeWiring {
                 .mapEmpty();
     }
 
-    private DataPlaneWiring newPlane(
+    private RoutingVerticle.Parts openPlane(
             PeerLinks peers, RoutingOptions routingOptions, BalanceOptions balance) {
-        return new DataPlaneWiring(
-                metadata.holder(),
-                Upgrades.guard(metadata),
-                store,
-                peers,
-                leasedWrites,
-                routingOptions,
-                metadata::liveNodes,
-                scheduler,
-                memory,
-                balance,
-                () -> DiskUsage.of(options.directory(), store.stats().bytesOnDisk()),
-                CleanerOptions.DEFAULTS,
-                new ScrubOptions(options.scrubIntervalMillis(), options.scrubRate()));
-    }
-
-    /** Runs before the routing's first check, so that a stop during that check hands over too. */
-    private DataPlaneWiring withMembership(DataPlaneWiring plane) {
-        membership = new RaftMembershipChanges(vertx, options.nodeId(), metadata, plane, scheduler);
+        plane =
+                new DataPlaneWiring(
+                        metadata.holder(),
+                        Upgrades.guard(metadata),
+                        store,
+                        peers,
+                        leasedWrites,
+                        routingOptions,
+                        metadata::liveNodes,
+                        scheduler,
+                        memory,
+                        balance,
+                        () -> DiskUsage.of(options.directory(), store.stats().bytesOnDisk()),
+                        CleanerOptions.DEFAULTS,
+                        new ScrubOptions(options.scrubIntervalMillis(), options.scrubRate()));
+        // Before the routing's first check, so that a stop during that check hands over too.
+        membership =
+                new RaftMembershipChanges(
+                        vertx, options.nodeId(), metadata, plane.membership(), scheduler);
         membership.left().thenAccept(left::tryComplete);
-        return plane;
+        return plane.routing();
     }
 
     /** Can be computed only with the cluster's id and secret. */
@@ -512,18 +517,18 @@ public final class NodeWiring {
     }
 
     private Future<Void> openClientPort() {
-        Limits limits = plane().limits();
+        Limits limits = plane.observed().limits();
         double connectionsMax = PartOptions.protocol(options).connectionsMax();
         limits.watch(Limit.CONNECTIONS, () -> clientConnections.open() / connectionsMax);
         limits.watch(Limit.OPEN_FILES, OpenFiles::usedRatio);
         limits.watch(Limit.MEMORY_MAPS, Wal::mappingsUsedRatio);
-        console.serving(plane(), scheduler);
+        console.serving(plane.observed(), scheduler);
         ReplicaSentence.adviceFor(metadata.view())
                 .ifPresent(advice -> LOG.log(System.Logger.Level.WARNING, advice));
         var open =
                 new ProtocolVerticle.Services(
-                        plane().dataPlane(),
-                        plane().verbs(),
+                        plane.requests().dataPlane(),
+                        plane.verbs(),
                         new NodeReports(
                                 server(),
                                 metadata::view,
@@ -548,7 +553,7 @@ public final class NodeWiring {
         var node =
                 new KafkaFrontEnd.Node(
                         metadata.holder(),
-                        plane(),
+                        plane.requests(),
                         Upgrades.guard(metadata),
                         metadata::liveNodes,
                         scheduler,
@@ -664,35 +669,15 @@ public final class NodeWiring {
 
     /** Known as soon as the node routes; before, and after its end, nobody is asked. */
     public Optional<DataPlaneWiring> dataPlane() {
-        return services.future().succeeded() && !isStopping ? routing.plane() : Optional.empty();
+        return services.future().succeeded() && !isStopping ? Optional.of(plane) : Optional.empty();
     }
 
-    private DataPlaneWiring plane() {
-        return routing.plane().orElseThrow();
+    Optional<ObservedParts> observed() {
+        return dataPlane().map(DataPlaneWiring::observed);
     }
 
     Optional<PeerLinks> peers() {
         return routing == null ? Optional.empty() : routing.peers();
-    }
-
-    public int httpPort() {
-        return console.port();
-    }
-
-    public KafkaPort kafka() {
-        return kafka;
-    }
-
-    public NodeMemory memory() {
-        return memory;
-    }
-
-    public ConnectionCounts clientConnections() {
-        return clientConnections;
-    }
-
-    public NodeListeners listeners() {
-        return listeners;
     }
 
     /** Returns the default listener's client port, or 0 while it has none. */

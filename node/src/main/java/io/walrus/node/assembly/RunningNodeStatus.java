@@ -8,11 +8,11 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.NodeOptions;
-import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.observe.WalrusVersion;
 import io.walrus.node.observe.health.DiskForecast;
 import io.walrus.node.observe.health.DiskOutlook;
 import io.walrus.node.observe.health.NodeCondition;
+import io.walrus.node.observe.health.ObservedParts;
 import io.walrus.node.observe.health.Verdict;
 import io.walrus.node.observe.report.NodeReports;
 import io.walrus.node.observe.status.ConnectionCounts;
@@ -83,7 +83,7 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
         this.clockNanos = clockNanos;
         this.usages =
                 new RecentValue<>(
-                        () -> wiring.dataPlane().orElseThrow().limits().measure(), clockNanos);
+                        () -> wiring.observed().orElseThrow().limits().measure(), clockNanos);
         this.replicaCounts = new RecentValue<>(() -> ReplicaCounts.of(this), clockNanos);
     }
 
@@ -139,19 +139,21 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
 
     @Override
     public List<SegmentCopy> copying() {
-        return wiring.dataPlane().map(DataPlaneWiring::copying).orElse(List.of());
+        return wiring.observed().map(plane -> plane.replication().copying()).orElse(List.of());
     }
 
     @Override
     public List<Integer> lagging(TopicMetadata topic, SegmentMetadata segment) {
-        return wiring.dataPlane()
-                .map(plane -> plane.lagging(stored(topic).segment(segment.number())))
+        return wiring.observed()
+                .map(plane -> plane.replication().lagging(stored(topic).segment(segment.number())))
                 .orElse(List.of());
     }
 
     @Override
     public List<StoredSegment> laggingSegments() {
-        return wiring.dataPlane().map(DataPlaneWiring::laggingSegments).orElse(List.of());
+        return wiring.observed()
+                .map(plane -> plane.replication().laggingSegments())
+                .orElse(List.of());
     }
 
     @Override
@@ -165,7 +167,7 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     }
 
     /** Starts to answer health checks; the node's parts must exist. */
-    void serve(DataPlaneWiring plane, Scheduler scheduler) {
+    void serve(ObservedParts plane, Scheduler scheduler) {
         var parts =
                 new HealthCheck.Parts(
                         plane, wiring.store(), wiring.peers().orElseThrow(), memory());
@@ -173,7 +175,7 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
         Executor worker =
                 task -> {
                     if (NodeReports.takeLong(view())) {
-                        wiring.vertx().executeBlocking(Executors.callable(task), false);
+                        wiring.resources().vertx().executeBlocking(Executors.callable(task), false);
                     } else {
                         task.run();
                     }
@@ -221,24 +223,26 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
 
     @Override
     public List<Stalls.Stall> stalls() {
-        return wiring.dataPlane().map(DataPlaneWiring::stalls).orElse(List.of());
+        return wiring.observed().map(plane -> plane.stalls().stalled()).orElse(List.of());
     }
 
     @Override
     public double usedRatio(Limit limit) {
-        return wiring.dataPlane().map(plane -> usages.get().ratioOf(limit)).orElse(0.0);
+        return wiring.observed().map(plane -> usages.get().ratioOf(limit)).orElse(0.0);
     }
 
     @Override
     public MetricsReport.Host conditions() {
-        return wiring.dataPlane()
+        return wiring.observed()
                 .map(plane -> plane.survey().report())
                 .orElse(MetricsReport.Host.UNKNOWN);
     }
 
     @Override
     public RebalanceReport rebalancing() {
-        return wiring.dataPlane().map(DataPlaneWiring::rebalancing).orElse(RebalanceReport.IDLE);
+        return wiring.observed()
+                .map(plane -> plane.rebalancer().report())
+                .orElse(RebalanceReport.IDLE);
     }
 
     @Override
@@ -248,40 +252,40 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
 
     @Override
     public Scrubber.Totals scrubs() {
-        return wiring.dataPlane()
+        return wiring.observed()
                 .map(plane -> plane.scrubber().totals())
                 .orElse(Scrubber.Totals.NONE);
     }
 
     @Override
     public PackReport packing() {
-        return wiring.dataPlane()
-                .map(DataPlaneWiring::packing)
+        return wiring.observed()
+                .map(plane -> plane.packer().report())
                 .orElseGet(NodeStatus.super::packing);
     }
 
     @Override
     public CleanerReport compaction() {
-        return wiring.dataPlane()
+        return wiring.observed()
                 .map(plane -> plane.cleaner().report())
                 .orElseGet(NodeStatus.super::compaction);
     }
 
     @Override
     public List<TransactionReport> transactions() {
-        return wiring.dataPlane()
+        return wiring.observed()
                 .map(plane -> plane.transactions().coordinatedHere())
                 .orElse(List.of());
     }
 
     @Override
     public Map<Integer, DiskUsage> disks() {
-        return wiring.dataPlane().map(plane -> plane.survey().disks()).orElse(Map.of());
+        return wiring.observed().map(plane -> plane.survey().disks()).orElse(Map.of());
     }
 
     @Override
     public long clockSkewMillis() {
-        return wiring.dataPlane().map(plane -> plane.survey().clock().skewMillis()).orElse(0L);
+        return wiring.observed().map(plane -> plane.survey().clock().skewMillis()).orElse(0L);
     }
 
     @Override
@@ -291,7 +295,7 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
 
     @Override
     public boolean isServing() {
-        return wiring.dataPlane().isPresent();
+        return wiring.observed().isPresent();
     }
 
     @Override
@@ -329,17 +333,17 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
 
     @Override
     public SecurityState security() {
-        return wiring.security().state();
+        return wiring.resources().security().state();
     }
 
     @Override
     public NodeMemory memory() {
-        return wiring.memory();
+        return wiring.resources().memory();
     }
 
     @Override
     public ConnectionCounts clientConnections() {
-        return wiring.clientConnections();
+        return wiring.resources().clientConnections();
     }
 
     @Override
@@ -374,14 +378,14 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
 
     @Override
     public CompletionStage<Map<String, CursorPosition>> namedCursors(TopicMetadata topic) {
-        return wiring.dataPlane()
-                .map(plane -> plane.namedCursors(topic))
+        return wiring.observed()
+                .map(plane -> plane.namedCursors().positions(topic))
                 .orElseGet(() -> NodeStatus.super.namedCursors(topic));
     }
 
     @Override
     public CompletionStage<List<GroupReport>> groups() {
-        return wiring.dataPlane()
+        return wiring.observed()
                 .map(plane -> plane.groups().reports())
                 .orElseGet(() -> CompletableFuture.completedStage(List.of()));
     }

@@ -4,14 +4,17 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
 import io.walrus.metadata.MetadataService;
-import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.peer.PeerOptions;
+import io.walrus.node.routing.wait.Waiters;
+import io.walrus.node.task.Maintenance;
 import io.walrus.node.task.Scheduler;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,16 +30,22 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RoutingVerticle extends VerticleBase {
 
+    /** The parts of the data plane that this verticle starts and stops. */
+    public record Parts(
+            Maintenance maintenance,
+            Waiters waiters,
+            Supplier<CompletionStage<Void>> storeCursors) {}
+
     private static final long CURSORS_MILLIS_MAX = 2_000;
 
     private final MetadataService metadata;
     private final RoutingOptions options;
     private final PeerOptions peerOptions;
     private final Scheduler scheduler;
-    private final Function<PeerLinks, DataPlaneWiring> newPlane;
+    private final Function<PeerLinks, Parts> newPlane;
 
     private volatile @Nullable PeerLinks peers;
-    private volatile @Nullable DataPlaneWiring plane;
+    private volatile @Nullable Parts plane;
     private volatile MetadataService.@Nullable Subscription subscription;
     private volatile Future<?> started = Future.succeededFuture();
 
@@ -45,7 +54,7 @@ public final class RoutingVerticle extends VerticleBase {
             RoutingOptions options,
             PeerOptions peerOptions,
             Scheduler scheduler,
-            Function<PeerLinks, DataPlaneWiring> newPlane) {
+            Function<PeerLinks, Parts> newPlane) {
         this.metadata = metadata;
         this.options = options;
         this.peerOptions = peerOptions;
@@ -55,7 +64,7 @@ public final class RoutingVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        Promise<DataPlaneWiring> opened = Promise.promise();
+        Promise<Parts> opened = Promise.promise();
         started = opened.future();
         // The first check visits every topic, which can take seconds.
         vertx.executeBlocking(this::open).onComplete(opened);
@@ -63,10 +72,10 @@ public final class RoutingVerticle extends VerticleBase {
         return started.recover(cause -> stop().transform(closed -> Future.failedFuture(cause)));
     }
 
-    private DataPlaneWiring open() {
+    private Parts open() {
         var links = new PeerLinks(vertx, peerOptions, scheduler);
         peers = links;
-        DataPlaneWiring created = newPlane.apply(links);
+        Parts created = newPlane.apply(links);
         plane = created;
         subscription = metadata.onChange(created.maintenance()::onChange);
         created.maintenance().start();
@@ -76,7 +85,7 @@ public final class RoutingVerticle extends VerticleBase {
     }
 
     /** Empty until the start has created the data plane. */
-    public Optional<DataPlaneWiring> plane() {
+    Optional<Parts> plane() {
         return Optional.ofNullable(plane);
     }
 
@@ -93,7 +102,7 @@ public final class RoutingVerticle extends VerticleBase {
         if (plane == null) {
             return Future.succeededFuture();
         }
-        CompletableFuture<Void> stored = plane.cursors().storeAll().toCompletableFuture();
+        CompletableFuture<Void> stored = plane.storeCursors().get().toCompletableFuture();
         return Future.fromCompletionStage(
                         stored.orTimeout(CURSORS_MILLIS_MAX, TimeUnit.MILLISECONDS))
                 .otherwiseEmpty();

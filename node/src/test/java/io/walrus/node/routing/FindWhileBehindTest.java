@@ -30,7 +30,7 @@ class FindWhileBehindTest {
         try (var node = new OneRouter(dir, 60_000, System::nanoTime)) {
             node.startWith("events", 1);
             var stored = new CopyOnWriteArrayList<AppendResult>();
-            node.router.append(
+            node.dataPlane.append(
                     "events",
                     new AppendRequest(
                             List.of(ByteBuffer.wrap(new byte[] {1})),

@@ -58,7 +58,7 @@ class GroupPositionsTest {
         ask(new GroupCommand.Acknowledge("events", "mail", first));
 
         assertThat(
-                        new ReaderPositions(node.plane.dataPlane(), node.metadata)
+                        new ReaderPositions(node.plane.requests().dataPlane(), node.metadata)
                                 .ofGroups(node.metadata.view().topic("events").orElseThrow())
                                 .toCompletableFuture()
                                 .join())
@@ -93,7 +93,7 @@ class GroupPositionsTest {
     private void put(char... entries) {
         for (char entry : entries) {
             var stored = new AtomicReference<Object>();
-            node.router.append(
+            node.dataPlane.append(
                     "events",
                     AppendRequest.of(List.of(ByteBuffer.wrap(new byte[] {(byte) entry}))),
                     (count, result) -> stored.set(result));

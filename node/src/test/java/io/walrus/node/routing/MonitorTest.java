@@ -13,6 +13,7 @@ import io.walrus.metadata.MetadataCommand.RemoveNode;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.ViewChange;
+import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.OpenStore;
 import io.walrus.node.storage.producer.AppendRequest;
@@ -43,14 +44,14 @@ class MonitorTest {
 
     private OneRouter node;
     private FakeMetadata metadata;
-    private Router router;
+    private DataPlane dataPlane;
 
     @BeforeEach
     void oneNode() {
         node = new OneRouter(dir, 1_000, System::nanoTime);
         node.startWith("events", 1);
         metadata = node.metadata;
-        router = node.router;
+        dataPlane = node.dataPlane;
     }
 
     @AfterEach
@@ -62,7 +63,7 @@ class MonitorTest {
     void monitorRollsOverFullSegments() {
         List<ByteBuffer> full =
                 Collections.nCopies(OpenStore.SEGMENT_ENTRIES, ByteBuffer.allocate(1));
-        router.append("events", AppendRequest.of(full), (count, settlement) -> {});
+        dataPlane.append("events", AppendRequest.of(full), (count, settlement) -> {});
         node.maintenance.tick();
         assertThat(metadata.view().segment(FIRST).orElseThrow().count()).isEmpty();
 
@@ -75,7 +76,7 @@ class MonitorTest {
 
     @Test
     void segmentsThatAreNotFullStayOpen() {
-        router.append(
+        dataPlane.append(
                 "events",
                 AppendRequest.of(List.of(ByteBuffer.allocate(1))),
                 (count, settlement) -> {});
@@ -100,7 +101,7 @@ class MonitorTest {
 
     private WeakReference<String> writtenUnderANameOfItsOwn() {
         var name = new String("events");
-        router.append(
+        dataPlane.append(
                 name, AppendRequest.of(List.of(ByteBuffer.allocate(1))), (count, settlement) -> {});
         return new WeakReference<>(name);
     }

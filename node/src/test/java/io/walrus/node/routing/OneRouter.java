@@ -10,6 +10,7 @@ import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.assembly.data.DataPlaneWiring;
+import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.peer.PeerOptions;
 import io.walrus.node.segment.FakeMetadata;
@@ -40,7 +41,7 @@ public final class OneRouter implements AutoCloseable {
                     vertx,
                     new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null),
                     new SystemScheduler("test-timer"));
-    public final Router router;
+    public final DataPlane dataPlane;
     public final DataPlaneWiring plane;
     final Maintenance maintenance;
     private final OpenStore open;
@@ -70,8 +71,8 @@ public final class OneRouter implements AutoCloseable {
                         () -> new DiskUsage(0, 0, 0),
                         CleanerOptions.DEFAULTS,
                         ScrubOptions.DEFAULTS);
-        router = plane.router();
-        maintenance = plane.maintenance();
+        dataPlane = plane.requests().dataPlane();
+        maintenance = plane.routing().maintenance();
     }
 
     /** What an obliging node 2 answers, including the check of each new connection. */

@@ -68,7 +68,7 @@ final class RoutedDataPlaneTest {
                         new NodeMetadata(2, "h:2", "127.0.0.1", two.actualPort(), "store-2", 1),
                         ""));
         node.metadata.apply(new MetadataCommand.CreateTopic("there", Placement.single(2)));
-        plane = node.plane.dataPlane();
+        plane = node.plane.requests().dataPlane();
     }
 
     @AfterEach

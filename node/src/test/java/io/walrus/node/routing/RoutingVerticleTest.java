@@ -56,6 +56,7 @@ class RoutingVerticleTest {
     private final SystemScheduler scheduler = new SystemScheduler("test-timer");
     private final FakeMetadata metadata = new FakeMetadata();
     private OpenStore open;
+    private final CompletableFuture<DataPlaneWiring> plane = new CompletableFuture<>();
 
     @BeforeEach
     void openStore(@TempDir Path dir) {
@@ -79,7 +80,7 @@ class RoutingVerticleTest {
         assertThat(routing.peers()).isEmpty();
 
         String id = join(vertx.deployVerticle(routing));
-        Future<Reply> poll = ask(routing, new Command.Wait("events", 1, 0, 30_000));
+        Future<Reply> poll = ask(new Command.Wait("events", 1, 0, 30_000));
         assertThat(metadata.subscriptions()).isOne();
         assertThat(poll.isComplete()).isFalse();
 
@@ -96,8 +97,7 @@ class RoutingVerticleTest {
         assertThat(metadata.subscriptions()).isZero();
 
         var answeredOn = new AtomicReference<Thread>();
-        routing.plane()
-                .orElseThrow()
+        plane.join()
                 .verbs()
                 .answer(
                         new Command.Register("events"),
@@ -157,7 +157,7 @@ class RoutingVerticleTest {
         String id = join(vertx.deployVerticle(routing));
         metadata.apply(new CreateTopic("remote", Placement.single(2)));
         join(routing.stopMaintenance());
-        assertThat(join(ask(routing, new Command.Roll("remote")))).isNotInstanceOf(Reply.Err.class);
+        assertThat(join(ask(new Command.Roll("remote")))).isNotInstanceOf(Reply.Err.class);
         assertThat(closed.future().isComplete()).isFalse();
 
         join(vertx.undeploy(id));
@@ -165,31 +165,35 @@ class RoutingVerticleTest {
         join(closed.future());
     }
 
-    private RoutingVerticle verticle(Function<PeerLinks, DataPlaneWiring> newPlane) {
+    private RoutingVerticle verticle(Function<PeerLinks, RoutingVerticle.Parts> newPlane) {
         var peers = new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null);
         return new RoutingVerticle(metadata, OPTIONS, peers, scheduler, newPlane);
     }
 
-    private DataPlaneWiring newPlane(PeerLinks peers) {
-        return new DataPlaneWiring(
-                new LeaseHolder(1, "store-1", 1),
-                metadata,
-                open.store(),
-                peers,
-                (segment, epoch) -> true,
-                OPTIONS,
-                () -> Set.of(1),
-                scheduler,
-                new NodeMemory(new MemoryPlan(1 << 30, 256 << 20), 1 << 20, System::nanoTime),
-                BalanceOptions.OFF,
-                () -> new DiskUsage(0, 0, 0),
-                CleanerOptions.DEFAULTS,
-                ScrubOptions.DEFAULTS);
+    private RoutingVerticle.Parts newPlane(PeerLinks peers) {
+        var created =
+                new DataPlaneWiring(
+                        new LeaseHolder(1, "store-1", 1),
+                        metadata,
+                        open.store(),
+                        peers,
+                        (segment, epoch) -> true,
+                        OPTIONS,
+                        () -> Set.of(1),
+                        scheduler,
+                        new NodeMemory(
+                                new MemoryPlan(1 << 30, 256 << 20), 1 << 20, System::nanoTime),
+                        BalanceOptions.OFF,
+                        () -> new DiskUsage(0, 0, 0),
+                        CleanerOptions.DEFAULTS,
+                        ScrubOptions.DEFAULTS);
+        plane.complete(created);
+        return created.routing();
     }
 
-    private static Future<Reply> ask(RoutingVerticle routing, Command command) {
+    private Future<Reply> ask(Command command) {
         Promise<Reply> reply = Promise.promise();
-        routing.plane().orElseThrow().verbs().answer(command, false, () -> true, reply::complete);
+        plane.join().verbs().answer(command, false, () -> true, reply::complete);
         return reply.future();
     }
 

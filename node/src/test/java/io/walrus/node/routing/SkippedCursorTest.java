@@ -55,7 +55,7 @@ class SkippedCursorTest {
     }
 
     private void put(char entry) {
-        node.router.append(
+        node.dataPlane.append(
                 "events",
                 AppendRequest.of(List.of(ByteBuffer.wrap(new byte[] {(byte) entry}))),
                 (at, stored) -> {});

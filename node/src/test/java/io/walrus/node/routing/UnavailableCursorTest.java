@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.MetadataCommand.DeleteTopic;
 import io.walrus.metadata.ViewChange;
+import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.protocol.Command;
@@ -32,7 +33,7 @@ class UnavailableCursorTest {
     private final List<Reply> told = new ArrayList<>();
     private OneRouter node;
     private FakeMetadata metadata;
-    private Router router;
+    private DataPlane dataPlane;
     private long nowNanos;
 
     @BeforeEach
@@ -40,8 +41,8 @@ class UnavailableCursorTest {
         node = new OneRouter(dir, RPC_MILLIS, () -> nowNanos);
         node.startWith("events", 1);
         metadata = node.metadata;
-        router = node.router;
-        router.append(
+        dataPlane = node.dataPlane;
+        dataPlane.append(
                 "events",
                 AppendRequest.of(List.of(ByteBuffer.wrap(new byte[] {'a'}))),
                 (count, stored) -> {});

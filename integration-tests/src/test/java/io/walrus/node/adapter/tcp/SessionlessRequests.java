@@ -66,7 +66,7 @@ public final class SessionlessRequests {
     private static AppendBatcher batcher(
             DataPlaneWiring node, boolean isPeer, List<Consumer<Reply>> answers) {
         return new AppendBatcher(
-                node.dataPlane(),
+                node.requests().dataPlane(),
                 isPeer,
                 false,
                 (index, reply) -> answers.get(index).accept(reply),

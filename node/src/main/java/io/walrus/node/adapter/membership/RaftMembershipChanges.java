@@ -12,10 +12,15 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftStatus;
-import io.walrus.node.assembly.data.DataPlaneWiring;
+import io.walrus.node.adapter.verb.Losses;
 import io.walrus.node.operation.upgrade.Upgrades;
+import io.walrus.node.segment.Drain;
+import io.walrus.node.segment.LeadershipTransfer;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.replica.Replication;
+import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
@@ -39,6 +44,14 @@ import java.util.function.Supplier;
  */
 public final class RaftMembershipChanges implements MembershipChanges {
 
+    /** The parts that hand this node's segments over to others. */
+    public record Parts(
+            Drain drain,
+            LeadershipTransfer transfer,
+            Replication replication,
+            Losses losses,
+            SegmentStore store) {}
+
     private static final long AGREED_MILLIS_MAX = 1_000;
     private static final long UNDRAIN_MILLIS_MAX = 5_000;
     private static final long TRANSFER_MILLIS_MAX = 2_000;
@@ -56,20 +69,16 @@ public final class RaftMembershipChanges implements MembershipChanges {
     private final Vertx vertx;
     private final int nodeId;
     private final RaftMetadata metadata;
-    private final DataPlaneWiring plane;
+    private final Parts parts;
     private final Scheduler scheduler;
     private final CompletableFuture<Void> left = new CompletableFuture<>();
 
     public RaftMembershipChanges(
-            Vertx vertx,
-            int nodeId,
-            RaftMetadata metadata,
-            DataPlaneWiring plane,
-            Scheduler scheduler) {
+            Vertx vertx, int nodeId, RaftMetadata metadata, Parts parts, Scheduler scheduler) {
         this.vertx = vertx;
         this.nodeId = nodeId;
         this.metadata = metadata;
-        this.plane = plane;
+        this.parts = parts;
         this.scheduler = scheduler;
     }
 
@@ -81,7 +90,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
     @Override
     public CompletionStage<Reply> drain() {
         return transferLeadership(DRAIN_MILLIS_MAX)
-                .thenCompose(drained -> plane.leadsNothing() ? done(Reply.ok()) : keptAll())
+                .thenCompose(drained -> leadsNoTopic() ? done(Reply.ok()) : keptAll())
                 .exceptionally(failure -> stillDraining(Failures.causeOf(failure)));
     }
 
@@ -123,15 +132,15 @@ public final class RaftMembershipChanges implements MembershipChanges {
      */
     public CompletionStage<Void> transferLeadership(long millisMax) {
         CompletionStage<Void> agreement =
-                ours(plane.drain())
+                ours(parts.drain().request())
                         .thenCompose(agreed -> await(this::hasSuccessor, AGREED_MILLIS_MAX));
         return within(
                 millisMax,
                 within(AGREED_MILLIS_MAX, agreement)
                         .exceptionally(late -> null)
-                        .thenCompose(agreed -> ours(plane.transferLeadership()))
+                        .thenCompose(agreed -> ours(parts.transfer().begin()))
                         .thenCompose(given -> transferMetadataLeadership())
-                        .thenCompose(given -> ours(plane.transferLeadership())));
+                        .thenCompose(given -> ours(parts.transfer().begin())));
     }
 
     /**
@@ -162,6 +171,10 @@ public final class RaftMembershipChanges implements MembershipChanges {
                 .exceptionally(failure -> null);
     }
 
+    private boolean leadsNoTopic() {
+        return parts.transfer().ledHere(metadata.view()).isEmpty();
+    }
+
     private boolean leadsMetadata() {
         int leader = metadata.status().leader();
         return leader == nodeId || leader == 0;
@@ -169,7 +182,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
 
     @Override
     public CompletionStage<Reply> undrain() {
-        return within(UNDRAIN_MILLIS_MAX, plane.undrain())
+        return within(UNDRAIN_MILLIS_MAX, parts.drain().undo())
                 .thenApply(agreed -> Reply.ok())
                 .exceptionally(failure -> notAgreed(Failures.causeOf(failure)));
     }
@@ -207,7 +220,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
         if (drained instanceof Reply.Err) {
             return undrainThen(drained);
         }
-        return ours(plane.losses().beforeRemoval(nodeId, force))
+        return ours(parts.losses().beforeRemoval(nodeId, force))
                 .thenCompose(prepared -> settleData(force, isCopied))
                 .thenCompose(settled -> leaveUnless(settled, force));
     }
@@ -229,14 +242,14 @@ public final class RaftMembershipChanges implements MembershipChanges {
      * If copying takes longer than a request may, the node stays drained and the client asks again.
      */
     private CompletionStage<Reply> copyToOthers() {
-        return within(COPY_MILLIS_MAX, plane.copyToOthers())
+        return within(COPY_MILLIS_MAX, parts.replication().copyToOthers())
                 .thenApply(copied -> Reply.ok())
                 .exceptionally(failure -> stillCopying(Failures.causeOf(failure)));
     }
 
     private Reply stillCopying(Throwable late) {
         boolean hasFailed = !(late instanceof TimeoutException);
-        long left = plane.segmentsToCopy();
+        long left = parts.replication().toCopy();
         String text =
                 "node %s still has to copy %s segments to others%s; it no longer leads any topics. Run 'walrus node leave' again to resume"
                         .formatted(nodeId, left, hasFailed ? " (" + late.getMessage() + ")" : "");
@@ -267,7 +280,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
         if (metadata.liveNodes().contains(node)) {
             return done(isAlive(node));
         }
-        return ours(plane.losses().beforeRemoval(node, force))
+        return ours(parts.losses().beforeRemoval(node, force))
                 .thenCompose(prepared -> untilDone(() -> removeOnce(node, force), LEAVE_TRIES_MAX))
                 .thenCompose(outcome -> ours(metadata.catchUp()).thenApply(seen -> outcome))
                 .thenApply(outcome -> removedOr(node, outcome))
@@ -282,7 +295,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
      * @param state what the operator needs to know if the loss cannot be recorded
      */
     private CompletionStage<Reply> giveUpThoseOf(int node, String state) {
-        return ours(plane.losses().giveUpThoseOf(node))
+        return ours(parts.losses().giveUpThoseOf(node))
                 .thenApply(
                         reply ->
                                 reply instanceof Reply.Err err
@@ -414,7 +427,9 @@ public final class RaftMembershipChanges implements MembershipChanges {
     }
 
     private boolean isOpenAndEmpty(TopicMetadata topic, SegmentMetadata segment) {
-        return segment.state() == SegmentState.OPEN && plane.isEmpty(topic, segment);
+        return segment.state() == SegmentState.OPEN
+                && parts.store().reads().readableCount(StoredSegment.of(topic, segment.number()))
+                        == 0;
     }
 
     private CompletionStage<Void> await(BooleanSupplier condition, long millisMax) {

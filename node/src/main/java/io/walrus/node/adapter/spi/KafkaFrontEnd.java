@@ -6,7 +6,6 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.adapter.tcp.ListeningPort;
-import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.observe.status.ConnectionCounts;
 import io.walrus.node.security.access.AccessControl;
 import io.walrus.node.security.access.Quotas;
@@ -32,7 +31,7 @@ public interface KafkaFrontEnd {
      */
     record Node(
             LeaseHolder self,
-            DataPlaneWiring plane,
+            RequestParts plane,
             MetadataService metadata,
             Supplier<Set<Integer>> liveNodes,
             Scheduler scheduler,

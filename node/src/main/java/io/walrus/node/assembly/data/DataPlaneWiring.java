@@ -2,7 +2,6 @@ package io.walrus.node.assembly.data;
 
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
@@ -11,6 +10,8 @@ import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.adapter.membership.RaftMembershipChanges;
+import io.walrus.node.adapter.spi.RequestParts;
 import io.walrus.node.adapter.verb.BackupHandlers;
 import io.walrus.node.adapter.verb.CommitHandlers;
 import io.walrus.node.adapter.verb.GroupHandlers;
@@ -31,6 +32,7 @@ import io.walrus.node.adapter.verb.TopicHandlers;
 import io.walrus.node.adapter.verb.TransactionHandlers;
 import io.walrus.node.adapter.verb.VerbTable;
 import io.walrus.node.adapter.verb.WaitHandlers;
+import io.walrus.node.observe.health.ObservedParts;
 import io.walrus.node.operation.append.AppendRouter;
 import io.walrus.node.operation.append.PartitionTransactions;
 import io.walrus.node.operation.backup.BackupPauses;
@@ -45,7 +47,6 @@ import io.walrus.node.operation.cursor.NamedCursors;
 import io.walrus.node.operation.cursor.SharedCursors;
 import io.walrus.node.operation.group.Groups;
 import io.walrus.node.operation.kafkagroup.CommittedOffsets;
-import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.operation.plane.ReaderPositions;
 import io.walrus.node.operation.routed.EntryProbe;
 import io.walrus.node.operation.routed.GroupNode;
@@ -63,9 +64,9 @@ import io.walrus.node.operation.transaction.TransactionLinks;
 import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.peer.PeerLinks;
-import io.walrus.node.routing.FailingRequests;
 import io.walrus.node.routing.Router;
 import io.walrus.node.routing.RoutingOptions;
+import io.walrus.node.routing.RoutingVerticle;
 import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.routing.wait.Watches;
 import io.walrus.node.segment.AbandonedSegments;
@@ -104,12 +105,9 @@ import io.walrus.node.segment.tiering.TieringNode;
 import io.walrus.node.segment.tiering.TieringWork;
 import io.walrus.node.segment.tiering.WitnessLinks;
 import io.walrus.node.storage.SegmentStore;
-import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredSegment;
-import io.walrus.node.storage.packed.DescriptionCache;
-import io.walrus.node.storage.packed.PackReport;
+import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.write.WriteGate;
-import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits;
@@ -117,9 +115,6 @@ import io.walrus.node.task.Maintenance;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
-import io.walrus.report.RebalanceReport;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -128,44 +123,23 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Creates and connects everything between a node's connections and its store. Requests enter
- * through {@link #dataPlane} and {@link #verbs}, and time and metadata changes through {@link
- * #maintenance}. The other methods serve operators. Any thread may call; nothing blocks.
+ * Creates and connects everything between a node's connections and its store. Each user receives a
+ * record of the parts that it needs. Any thread may call; nothing blocks.
  */
 public final class DataPlaneWiring {
 
     private final MetadataService metadata;
     private final SegmentStore store;
-    private final Stalls stalls;
-    private final Limits limits = new Limits();
 
-    private final Replication replication;
     private final Rollover rollover;
-    private final LeadershipTransfer transfer;
-    private final Drain drain;
-    private final CoordinatorRuntime coordinators;
-    private final Groups groups;
-    private final Transactions transactions;
-    private final PartitionTransactions partitionTransactions;
-    private final CommittedOffsets committedOffsets;
-    private final NodeSurvey survey;
-    private final Rebalancer rebalancer;
-    private final SegmentPacker packer;
-    private final Cleaner cleaner;
-    private final SegmentDumps dumps;
-    private final Scrubber scrubber;
     private final RoutedDataPlane.Operations operations;
     private final WaitHandlers waits;
     private final RequestHandlers handlers;
-    private final Router router;
-    private final DataPlane dataPlane;
     private final NativeVerbs verbs;
-    private final Losses losses;
-    private final ChangeWarnings warnings;
-    private final TopicReads topicReads;
-    private final Waiters waiters;
-    private final Watches watches;
-    private final Maintenance maintenance;
+    private final RequestParts requests;
+    private final ObservedParts observed;
+    private final RaftMembershipChanges.Parts membership;
+    private final RoutingVerticle.Parts routing;
 
     /**
      * @param self this node's identity in leases and seals
@@ -189,22 +163,21 @@ public final class DataPlaneWiring {
             ScrubOptions scrubbing) {
         this.metadata = metadata;
         this.store = store;
-        this.stalls = new Stalls(scheduler);
-        this.waiters = new Waiters(scheduler);
+        var limits = new Limits();
+        var stalls = new Stalls(scheduler);
+        var waiters = new Waiters(scheduler);
         LongSupplier clockNanos = scheduler::nanoTime;
 
         store.openRemoteReads(metadata, memory.budget(NodeMemory.Use.READ_AHEAD));
         var reads = new SegmentReader(self, metadata, store, peers);
-        var participants = new Participants(metadata, this::transactions, scheduler);
+        var participants = new Participants(metadata, () -> requests().transactions(), scheduler);
         var appends =
                 new AppendRouter(self, metadata, store, peers, waiters, participants, clockNanos);
-        this.partitionTransactions = appends.transactions();
-        this.warnings =
-                new ChangeWarnings(
-                        partition -> dataPlane().offsets(partition).thenApply(OffsetRange::end));
+        PartitionTransactions partitionTransactions = appends.transactions();
+        var warnings = new ChangeWarnings(this::endOf);
         var changes =
                 new TopicChanges(metadata, liveNodes, options.topicsMax(), scheduler, warnings);
-        this.router =
+        var router =
                 new Router(
                         self.nodeId(),
                         metadata,
@@ -215,12 +188,12 @@ public final class DataPlaneWiring {
                         this::hurry,
                         options,
                         scheduler);
-        this.topicReads = new TopicReads(reads);
+        var topicReads = new TopicReads(reads);
         var counter = new EntryCounter(topicReads, scheduler);
-        this.dataPlane = new RoutedDataPlane(router, metadata, changes, counter, this::operations);
-        this.losses = new Losses(metadata);
+        var dataPlane = new RoutedDataPlane(router, metadata, changes, counter, this::operations);
+        var losses = new Losses(metadata);
 
-        this.replication =
+        var replication =
                 new Replication(
                         self,
                         metadata,
@@ -233,14 +206,14 @@ public final class DataPlaneWiring {
         var cursors = new SharedCursors(metadata, replication, gate, topicReads, options.reads());
         this.rollover =
                 new Rollover(self, metadata, store, cursors, replication, liveNodes, stalls);
-        this.transfer =
+        var transfer =
                 new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
         var groupNode = new GroupNode(dataPlane, metadata, rollover, reads, store.writers());
-        this.coordinators = new CoordinatorRuntime(self, metadata, groupNode, scheduler);
+        var coordinators = new CoordinatorRuntime(self, metadata, groupNode, scheduler);
         limits.watch(Limit.PRODUCER_MEMORY, store.producerMemory()::usedRatio);
         limits.watch(coordinators::measure);
         limits.watch(changes::measure);
-        this.transactions =
+        var transactions =
                 new Transactions(
                         new TransactionLinks(router, participants, partitionTransactions::status),
                         dataPlane,
@@ -248,11 +221,11 @@ public final class DataPlaneWiring {
                         coordinators,
                         scheduler,
                         store.clock()::latestMillis);
-        this.committedOffsets =
+        var committedOffsets =
                 new CommittedOffsets(
                         coordinators, self.nodeId(), metadata, liveNodes, participants);
         participants.register(TopicKind.KAFKA_OFFSETS, committedOffsets);
-        this.groups =
+        var groups =
                 new Groups(
                         coordinators,
                         participants,
@@ -272,11 +245,11 @@ public final class DataPlaneWiring {
                         positions::ofGroups,
                         positions::ofKafkaGroups,
                         skips::skipHoles);
-        this.survey =
+        var survey =
                 new NodeSurvey(
                         self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
-        this.drain = new Drain(metadata, store, transfer, survey::liveOthers, clockNanos);
-        this.rebalancer =
+        var drain = new Drain(metadata, store, transfer, survey::liveOthers, clockNanos);
+        var rebalancer =
                 new Rebalancer(
                         self,
                         metadata,
@@ -290,7 +263,7 @@ public final class DataPlaneWiring {
         store.packed().featureLevel(() -> metadata.view().featureLevel());
         store.chargeTo(memory);
         var load = new AppendLoad(scheduler, store::appendedBytes);
-        this.packer =
+        var packer =
                 new SegmentPacker(
                         self,
                         metadata,
@@ -309,8 +282,7 @@ public final class DataPlaneWiring {
                         memory.budget(NodeMemory.Use.BACKGROUND),
                         scheduler);
         var objectScrub = new ObjectScrub(tieringNode, scrubbing.bytesPerSecond());
-        this.scrubber =
-                new Scrubber(self, metadata, store, scheduler, load, objectScrub, scrubbing);
+        var scrubber = new Scrubber(self, metadata, store, scheduler, load, objectScrub, scrubbing);
         var deletions =
                 new DeletionQueue(
                         store,
@@ -322,8 +294,8 @@ public final class DataPlaneWiring {
                         self, metadata, sizes, readers, rollover, removal, deletions, survey,
                         scheduler);
 
-        this.dumps = new SegmentDumps(metadata, reads);
-        this.cleaner =
+        var dumps = new SegmentDumps(metadata, reads);
+        var cleaner =
                 new Cleaner(
                         new CleanerNode(
                                 self,
@@ -347,7 +319,7 @@ public final class DataPlaneWiring {
                                 scheduler),
                         cleaning);
 
-        this.watches =
+        var watches =
                 new Watches(
                         self.nodeId(),
                         metadata,
@@ -465,7 +437,7 @@ public final class DataPlaneWiring {
                                 topic -> waiters.isAwaited(Waiters.Event.RECOVERY, topic)));
         var tiering =
                 new TieringWork(tieringNode, witnesses, cleaning.old(), cleaner::pausedMillis);
-        this.maintenance = new Maintenance(metadata);
+        var maintenance = new Maintenance(metadata);
         maintenance.addMonitor(() -> peers.keepOnly(metadata.view().nodes().values()));
         maintenance.add(new AbandonedSegments(metadata));
         maintenance.add(retention);
@@ -511,184 +483,69 @@ public final class DataPlaneWiring {
                             waiters.signal(Waiters.Event.ENTRIES, topic.name());
                             retention.onAppended(topic.name());
                         });
-    }
 
-    public DataPlane dataPlane() {
-        return dataPlane;
-    }
-
-    public Transactions transactions() {
-        return transactions;
-    }
-
-    /** The transactions in the partitions that this node leads. */
-    public PartitionTransactions partitionTransactions() {
-        return partitionTransactions;
-    }
-
-    /** Returns the named cursors of a partition, with their latest commits. */
-    public CompletionStage<Map<String, CursorPosition>> namedCursors(TopicMetadata partition) {
-        return operations.named().positions(partition);
-    }
-
-    public SharedCursors cursors() {
-        return operations.shared();
-    }
-
-    public ChangeWarnings warnings() {
-        return warnings;
+        this.requests =
+                new RequestParts(
+                        dataPlane,
+                        transactions,
+                        partitionTransactions,
+                        committedOffsets,
+                        warnings,
+                        topicReads,
+                        store.packed().descriptions().cache(),
+                        waiters,
+                        watches,
+                        router.failing(),
+                        store.clock(),
+                        survey,
+                        limits);
+        this.observed =
+                new ObservedParts(
+                        stalls,
+                        limits,
+                        router.failing(),
+                        survey,
+                        replication,
+                        rebalancer,
+                        packer,
+                        cleaner,
+                        scrubber,
+                        coordinators,
+                        groups,
+                        transactions,
+                        named);
+        this.membership =
+                new RaftMembershipChanges.Parts(drain, transfer, replication, losses, store);
+        this.routing = new RoutingVerticle.Parts(maintenance, waiters, cursors::storeAll);
     }
 
     public NativeVerbs verbs() {
         return verbs;
     }
 
-    /** Gives up missing segments. */
-    public Losses losses() {
-        return losses;
+    public RequestHandlers handlers() {
+        return handlers;
     }
 
-    /** The partitions on which the requests of this node's clients keep failing. */
-    public FailingRequests failingRequests() {
-        return router.failing();
+    public RequestParts requests() {
+        return requests;
     }
 
-    public Router router() {
-        return router;
+    public ObservedParts observed() {
+        return observed;
     }
 
-    public TopicReads reads() {
-        return topicReads;
+    public RaftMembershipChanges.Parts membership() {
+        return membership;
     }
 
-    public DescriptionCache descriptions() {
-        return store.packed().descriptions().cache();
-    }
-
-    public Waiters waiters() {
-        return waiters;
-    }
-
-    public Watches watches() {
-        return watches;
-    }
-
-    public Maintenance maintenance() {
-        return maintenance;
-    }
-
-    /** What this node knows about the clocks and disks of the cluster. */
-    public NodeSurvey survey() {
-        return survey;
-    }
-
-    /** This node's progress in rebalancing. */
-    public RebalanceReport rebalancing() {
-        return rebalancer.report();
-    }
-
-    /** What this node has compressed. */
-    public PackReport packing() {
-        return packer.report();
-    }
-
-    /** Compacts the partitions that fall to this node. */
-    public Cleaner cleaner() {
-        return cleaner;
-    }
-
-    public Scrubber scrubber() {
-        return scrubber;
-    }
-
-    public CoordinatorRuntime coordinators() {
-        return coordinators;
-    }
-
-    /** The groups whose coordinator this node is. */
-    public Groups groups() {
-        return groups;
-    }
-
-    public ClusterClock clock() {
-        return store.clock();
-    }
-
-    /** The state of the Kafka groups that this node coordinates. */
-    public CommittedOffsets committedOffsets() {
-        return committedOffsets;
+    public RoutingVerticle.Parts routing() {
+        return routing;
     }
 
     /** Seals a segment that this node leads and gives its topic the next one. */
     public CompletionStage<Void> rollOver(StoredSegment segment) {
         return rollover.start(segment);
-    }
-
-    /**
-     * Moves the leadership of all topics to other nodes, including topics that this node becomes
-     * leader of meanwhile; completes when it leads none, or when no other node can take over.
-     * Writers see a pause, as at any rollover.
-     */
-    public CompletionStage<Void> transferLeadership() {
-        return transfer.begin();
-    }
-
-    /** Keeps new segments away from this node; see {@link Drain#request}. */
-    public CompletionStage<Void> drain() {
-        return drain.request();
-    }
-
-    /** Ends {@link #drain} and {@link #transferLeadership}, unless this node cannot write. */
-    public CompletionStage<Void> undrain() {
-        return drain.undo();
-    }
-
-    /** Whether this node leads no open segment, by its current metadata. */
-    public boolean leadsNothing() {
-        return transfer.ledHere(metadata.view()).isEmpty();
-    }
-
-    /** Starts or resumes copying the segments that other nodes need before this one may leave. */
-    public CompletionStage<Void> copyToOthers() {
-        return replication.copyToOthers();
-    }
-
-    /** How many segments have to be copied before this node may leave. */
-    public long segmentsToCopy() {
-        return replication.toCopy();
-    }
-
-    /** The segments that are being copied to this node. */
-    public List<SegmentCopy> copying() {
-        return replication.copying();
-    }
-
-    /** The followers that lag in an open segment; empty unless this node leads it. */
-    public List<Integer> lagging(StoredSegment segment) {
-        return replication.lagging(segment);
-    }
-
-    /** The open segments of this node in which a follower lags. */
-    public List<StoredSegment> laggingSegments() {
-        return replication.laggingSegments();
-    }
-
-    /** This node's seals, copies and rollovers that make no progress, longest first. */
-    public List<Stalls.Stall> stalls() {
-        return stalls.stalled();
-    }
-
-    public Limits limits() {
-        return limits;
-    }
-
-    /** Whether a segment that this node holds has no readable entries. */
-    public boolean isEmpty(TopicMetadata topic, SegmentMetadata segment) {
-        return store.reads().readableCount(StoredSegment.of(topic, segment.number())) == 0;
-    }
-
-    public RequestHandlers handlers() {
-        return handlers;
     }
 
     /** The operations are created last, because they send their own requests through the router. */
@@ -698,6 +555,10 @@ public final class DataPlaneWiring {
 
     private WaitHandlers waits() {
         return waits;
+    }
+
+    private CompletionStage<Long> endOf(StoredTopic partition) {
+        return requests.dataPlane().offsets(partition).thenApply(OffsetRange::end);
     }
 
     private void hurry(String partition) {

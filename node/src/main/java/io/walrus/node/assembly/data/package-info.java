@@ -2,7 +2,7 @@
  * Creates and connects the parts of the data plane.
  *
  * <p>It is separate from the assembly of the whole node, because the simulation runs these parts
- * without ports, and because the health check and the Kafka listener are built on them.
+ * without ports.
  *
  * <p>This package is internal and can change in any release.
  */

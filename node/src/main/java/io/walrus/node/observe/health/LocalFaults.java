@@ -3,7 +3,6 @@ package io.walrus.node.observe.health;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
@@ -27,8 +26,8 @@ public final class LocalFaults {
     private LocalFaults() {}
 
     public static List<HealthReason> of(
-            int node, ClusterMetadata view, DataPlaneWiring plane, SegmentStore store) {
-        List<HealthReason> faults = new ArrayList<>(ofStalls(node, plane.stalls()));
+            int node, ClusterMetadata view, ObservedParts plane, SegmentStore store) {
+        List<HealthReason> faults = new ArrayList<>(ofStalls(node, plane.stalls().stalled()));
         store.writeFault().ifPresent(fault -> faults.add(HealthReason.of(codeOf(fault), node)));
         List<TopicFailure> loads = plane.coordinators().failedLoads();
         List<TopicFailure> damage = damage(node, view, store).toList();

@@ -7,10 +7,10 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
-import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.observe.health.HealthReason;
 import io.walrus.node.observe.health.LocalFaults;
 import io.walrus.node.observe.health.NodeCondition;
+import io.walrus.node.observe.health.ObservedParts;
 import io.walrus.node.observe.health.TopicFaults;
 import io.walrus.node.observe.health.Verdict;
 import io.walrus.node.peer.PeerLinks;
@@ -73,7 +73,7 @@ public final class HealthCheck {
 
     /** The parts of a serving node. */
     public record Parts(
-            DataPlaneWiring plane, SegmentStore store, PeerLinks peers, NodeMemory memory) {}
+            ObservedParts plane, SegmentStore store, PeerLinks peers, NodeMemory memory) {}
 
     private static final long ANSWER_MILLIS_MAX = 3_000;
 
@@ -182,7 +182,7 @@ public final class HealthCheck {
     private List<String> waitingForUpgrade() {
         List<String> waiting = new ArrayList<>();
         if (self.view().featureLevel() < FeatureLevel.OPERATIONS) {
-            if (parts.plane().rebalancing().waitingFor().equals(RebalanceReport.UPGRADE)) {
+            if (parts.plane().rebalancer().report().waitingFor().equals(RebalanceReport.UPGRADE)) {
                 waiting.add("rebalancing (level 8)");
             }
             DiskUsage disk = parts.plane().survey().disks().get(self.id());

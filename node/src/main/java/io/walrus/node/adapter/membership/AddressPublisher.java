@@ -1,4 +1,4 @@
-package io.walrus.node.assembly;
+package io.walrus.node.adapter.membership;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.KafkaAddress;
@@ -26,21 +26,23 @@ import java.util.function.Predicate;
  * Stores the addresses of a node's listeners in the metadata, and withdraws those of an earlier
  * run. The default listener's client address is part of the node's registration instead.
  */
-final class AddressPublisher {
+public final class AddressPublisher {
     private static final long RETRY_MILLIS = 1_000;
 
     private final MetadataService metadata;
     private final Scheduler scheduler;
     private final BooleanSupplier isStopping;
 
-    AddressPublisher(MetadataService metadata, Scheduler scheduler, BooleanSupplier isStopping) {
+    public AddressPublisher(
+            MetadataService metadata, Scheduler scheduler, BooleanSupplier isStopping) {
         this.metadata = metadata;
         this.scheduler = scheduler;
         this.isStopping = isStopping;
     }
 
     /** Retries in the background until the metadata is right. It completes after one attempt. */
-    CompletionStage<Void> publish(LeaseHolder self, Map<String, ListenerAddresses> advertised) {
+    public CompletionStage<Void> publish(
+            LeaseHolder self, Map<String, ListenerAddresses> advertised) {
         int id = self.nodeId();
         var added = new HashMap<>(advertised);
         Optional<KafkaAddress> kafka = Objects.requireNonNull(added.remove("")).kafka();
