@@ -149,6 +149,10 @@ public enum HealthCode {
             Severity.RISK,
             "Node {node} has found that another cluster uses the same objects in the object store",
             "Run 'walrus store claim' on the cluster that is the copy; if the other cluster no longer exists, run 'walrus store claim --adopt-objects' on this one"),
+    BACKGROUND_WORK_FAILING(
+            Severity.RISK,
+            "On node {node}, background work keeps failing",
+            "The node's log has the cause, and the work resumes once that is fixed"),
     OTHER(
             Severity.RISK,
             "Node {node} reports a problem that this release does not know",

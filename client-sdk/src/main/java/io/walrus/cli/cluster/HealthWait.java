@@ -38,6 +38,7 @@ final class HealthWait {
                     HealthCode.LIMIT_REACHED.label(),
                     HealthCode.MEMORY_EXHAUSTED.label(),
                     HealthCode.COMPACTION_STALLED.label(),
+                    HealthCode.BACKGROUND_WORK_FAILING.label(),
                     HealthCode.OBJECT_STORE_UNUSABLE.label(),
                     HealthCode.OBJECT_STORE_DISPUTED.label(),
                     HealthCode.OIDC_PROVIDER_DOWN.label());

@@ -215,7 +215,12 @@ final class ScriptedCleanerTest {
                     script.pauseCleaners(TOPIC, 0);
                     script.cluster
                             .serving()
-                            .forEach(one -> one.plane().observed().cleaner().ticker().tick());
+                            .forEach(
+                                    one ->
+                                            one.plane()
+                                                    .observed()
+                                                    .cleaner()
+                                                    .addTickers((period, ticker) -> ticker.tick()));
                     time.runFor(5_000);
 
                     assertThat(stored(script)).containsExactly("22 a=11", "23 b=11");

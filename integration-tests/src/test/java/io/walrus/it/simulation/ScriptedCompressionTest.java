@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.node.observe.health.HealthReason;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackReport;
 import io.walrus.protocol.Command;
@@ -69,6 +70,37 @@ final class ScriptedCompressionTest {
                     tight.disk().heal();
 
                     assertThat(time.runUntil(() -> isPacked(script, tight), 10_000)).isTrue();
+                });
+    }
+
+    @Test
+    void compressionThatKeepsFailingShowsInHealthUntilItSucceeds() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    fillSegment(script);
+                    Machine tight = script.cluster.machines.get(2);
+                    tight.disk().leaveRoom(12 << 20);
+                    var unused = tight.running().orElseThrow().store().disk().check();
+                    time.runFor(1_000);
+                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
+                    NodeHealthCheck other = script.cluster.serving().get(0).health();
+
+                    time.runFor(50_000);
+                    assertThat(other.verdict().reasons()).isEmpty();
+                    time.runFor(20_000);
+                    assertThat(other.verdict().reasons())
+                            .map(HealthReason::message)
+                            .singleElement()
+                            .asString()
+                            .contains(
+                                    "On node 3, background work keeps failing",
+                                    "segment 1 of orders",
+                                    "too little free space");
+
+                    tight.disk().heal();
+                    NodeHealthCheck.awaitHealthy(script.cluster);
                 });
     }
 

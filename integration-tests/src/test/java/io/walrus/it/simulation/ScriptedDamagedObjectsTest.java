@@ -111,8 +111,17 @@ final class ScriptedDamagedObjectsTest {
 
                     assertThat(dryRun(script)).isEmpty();
 
+                    var reads = new ArrayList<String>();
+                    tiered.store.afterRequest =
+                            (node, request) -> {
+                                if (request.equals("reads " + key)
+                                        && !script.segment(1).isUploaded()) {
+                                    reads.add(request);
+                                }
+                            };
                     tiered.store.set(SimulatedStore.Condition.UP);
                     tiered.await("the division", () -> script.segment(1).isUploaded());
+                    assertThat(reads).as("one for the index, and one for the blocks").hasSize(2);
                     assertThat(dryRun(script)).containsExactly("3: 3");
                 });
     }

@@ -39,6 +39,7 @@ import io.walrus.node.storage.write.SegmentWriters;
 import io.walrus.node.storage.write.StorageOptions;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.FailingWork;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
@@ -92,6 +93,7 @@ public final class SegmentStore {
     private final DiskWatch disk;
     private final ProducerMemory producerMemory = new ProducerMemory();
     private final RemoteStore remote = new RemoteStore();
+    private final FailingWork failingWork = new FailingWork();
 
     private volatile Consumer<StoredSegment> whenDamaged = segment -> {};
 
@@ -417,6 +419,11 @@ public final class SegmentStore {
     /** Why this node cannot write now; empty if it can. */
     public Optional<WriteFault> writeFault() {
         return disk.fault();
+    }
+
+    /** The failures of the background jobs that have no health code of their own. */
+    public FailingWork failingWork() {
+        return failingWork;
     }
 
     public DiskWatch disk() {

@@ -1,6 +1,7 @@
 package io.walrus.node.task;
 
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -68,6 +69,17 @@ public final class Stages {
                     }
                 },
                 ended::completeExceptionally);
+    }
+
+    /** Runs a step for one item after the other, until one fails. */
+    public static <T> CompletionStage<Void> inOrder(
+            Collection<T> items, Function<T, ? extends CompletionStage<?>> step) {
+        Iterator<T> next = items.iterator();
+        return repeat(
+                () ->
+                        next.hasNext()
+                                ? step.apply(next.next()).thenApply(done -> true)
+                                : CompletableFuture.completedStage(false));
     }
 
     /** Completes the target with the outcome of a stage. */

@@ -83,7 +83,6 @@ import io.walrus.node.segment.read.EntryCounter;
 import io.walrus.node.segment.read.SegmentDumps;
 import io.walrus.node.segment.read.SegmentReader;
 import io.walrus.node.segment.read.TopicReads;
-import io.walrus.node.segment.replica.AppendLoad;
 import io.walrus.node.segment.replica.BalanceOptions;
 import io.walrus.node.segment.replica.DeletionQueue;
 import io.walrus.node.segment.replica.Rebalancer;
@@ -108,6 +107,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.write.WriteGate;
+import io.walrus.node.task.AppendLoad;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits;
@@ -265,12 +265,8 @@ public final class DataPlaneWiring {
         var load = new AppendLoad(scheduler, store::appendedBytes);
         var packer =
                 new SegmentPacker(
-                        self,
-                        metadata,
-                        store,
-                        scheduler,
-                        memory.budget(NodeMemory.Use.BACKGROUND),
-                        load);
+                        self, metadata, store, memory.budget(NodeMemory.Use.BACKGROUND), load);
+
         var tieringNode =
                 new TieringNode(
                         self,
@@ -282,7 +278,7 @@ public final class DataPlaneWiring {
                         memory.budget(NodeMemory.Use.BACKGROUND),
                         scheduler);
         var objectScrub = new ObjectScrub(tieringNode, scrubbing.bytesPerSecond());
-        var scrubber = new Scrubber(self, metadata, store, scheduler, load, objectScrub, scrubbing);
+        var scrubber = new Scrubber(self, metadata, store, load, objectScrub, scrubbing);
         var deletions =
                 new DeletionQueue(
                         store,
@@ -291,7 +287,15 @@ public final class DataPlaneWiring {
         var removal = new SegmentRemoval(metadata, appends::saveProducersBefore, scheduler);
         var retention =
                 new RetentionMonitor(
-                        self, metadata, sizes, readers, rollover, removal, deletions, survey,
+                        self,
+                        metadata,
+                        sizes,
+                        readers,
+                        rollover,
+                        removal,
+                        deletions,
+                        survey,
+                        store.failingWork(),
                         scheduler);
 
         var dumps = new SegmentDumps(metadata, reads);

@@ -6,7 +6,7 @@ import io.walrus.internal.store.ObjectStore.Item;
 import io.walrus.internal.store.ObjectStores;
 import io.walrus.internal.store.StoreException;
 import io.walrus.internal.store.StoreException.Kind;
-import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.task.Failures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,7 +53,7 @@ final class ObjectStoreCheck {
             }
             return check(location, store);
         } catch (IOException | IllegalArgumentException failure) {
-            String reason = RemoteStore.describe(failure);
+            String reason = Failures.describe(failure);
             // A bucket's errors already name the location.
             return Finding.hurts(
                     SUBJECT,
@@ -105,7 +105,7 @@ final class ObjectStoreCheck {
         try {
             step.run();
         } catch (IOException failure) {
-            throw new IOException(name + " failed: " + RemoteStore.describe(failure), failure);
+            throw new IOException(name + " failed: " + Failures.describe(failure), failure);
         }
     }
 

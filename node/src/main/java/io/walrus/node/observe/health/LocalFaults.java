@@ -7,9 +7,9 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackedSegment;
-import io.walrus.node.storage.remote.FailingWork;
 import io.walrus.node.storage.remote.Ownership;
 import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.task.FailingWork;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.HealthCode;
@@ -35,6 +35,9 @@ public final class LocalFaults {
         add(faults, HealthCode.GROUP_NOT_LOADED, node, only(loads, false));
         add(faults, HealthCode.ENTRIES_UNREADABLE, node, only(damage, true));
         add(faults, HealthCode.REPLICAS_DAMAGED, node, only(damage, false));
+        store.failingWork().current().stream()
+                .limit(1)
+                .forEach(first -> faults.add(ofJob(node, first)));
         Optional<String> storeProblem = store.remote().problem();
         ofObjectStore(node, store.remote()).ifPresent(faults::add);
         ofOwnership(node, store.remote().ownership()).ifPresent(faults::add);
@@ -64,6 +67,17 @@ public final class LocalFaults {
                 1,
                 failure.work().partition(),
                 failure.message());
+    }
+
+    /** The cause of work for all partitions may name a topic that the client must not see. */
+    private static HealthReason ofJob(int node, FailingWork.Failure failure) {
+        FailingWork.Work work = failure.work();
+        String detail =
+                work.partition().isEmpty()
+                        ? work.action() + " " + work.subject()
+                        : failure.message();
+        return new HealthReason(
+                HealthCode.BACKGROUND_WORK_FAILING, node, 1, work.partition(), detail);
     }
 
     private static Optional<HealthReason> ofOwnership(int node, Ownership ownership) {

@@ -169,7 +169,7 @@ public final class Restores implements MaintainedPart {
         return Refusals.failed(
                 ErrorCode.BAD_REQUEST,
                 "every node must be able to read the location, but node %d cannot: %s"
-                        .formatted(self.nodeId(), RemoteStore.describe(Failures.causeOf(failure))));
+                        .formatted(self.nodeId(), Failures.describe(failure)));
     }
 
     private static void checkLevel(String content, ClusterMetadata view) {

@@ -9,26 +9,21 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.segment.Reason;
-import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.retention.DueTopics;
 import io.walrus.node.segment.retention.FutureDates;
 import io.walrus.node.segment.retention.Readers;
 import io.walrus.node.segment.retention.RetentionPlan;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Backoff;
 import io.walrus.node.task.ClusterClock;
-import io.walrus.node.task.FailureLog;
-import io.walrus.node.task.MaintainedPart;
-import io.walrus.node.task.OutOfMemory;
+import io.walrus.node.task.FailingWork;
+import io.walrus.node.task.JobOutcomes;
+import io.walrus.node.task.JobRunner;
+import io.walrus.node.task.Pace;
 import io.walrus.node.task.Pauses;
-import io.walrus.node.task.SerialTask;
-import io.walrus.node.task.Throttle;
-import io.walrus.node.task.Ticker;
 import io.walrus.node.task.TopicFailure;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,8 +31,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,10 +38,9 @@ import org.jspecify.annotations.Nullable;
  * of those without compaction. It also runs their {@link Repairs}. A partition falls to the first
  * live holder of its oldest segment, so its cleaner does not move at each rollover.
  *
- * <p>A partition is checked when its metadata changes or its deadline passes, and costs nothing in
- * between. Any thread may call; nothing blocks.
+ * <p>Any thread may call; nothing blocks.
  */
-public final class Cleaner implements MaintainedPart {
+public final class Cleaner extends JobRunner {
 
     private static final long RETRY_MILLIS_MIN = 500;
     private static final long RETRY_MILLIS_MAX = 30_000;
@@ -59,17 +51,7 @@ public final class Cleaner implements MaintainedPart {
 
     private static final long PATIENCE_BYTES_PER_MILLI = 8 << 10;
 
-    private static final CompletionStage<Long> AFTER_A_CHANGE =
-            CompletableFuture.completedStage(Long.MAX_VALUE);
-
-    /** The attempts that have failed in a row. The times are monotonic. */
-    private record Failing(
-            long sinceMillis, long retryMillis, long pauseMillis, String cause, FailureLog log) {
-
-        Failing(String partition, long sinceMillis) {
-            this(sinceMillis, 0, 0, "", new FailureLog(() -> "compacting " + partition));
-        }
-    }
+    private static final String ACTION = "compacting";
 
     /**
      * A running pass, with the partition's cleaner and the monotonic time when it was first seen.
@@ -79,52 +61,68 @@ public final class Cleaner implements MaintainedPart {
     private final CleanerNode node;
     private final CleanerOptions options;
     private final ClusterClock clock;
-    private final Throttle throttle;
+    private final Pace pace;
     private final FutureDates futureDates;
     private final Repairs repairs;
     private final Map<String, SeenPass> seenPasses = new ConcurrentHashMap<>();
-    private final DueTopics due = new DueTopics();
-    private final Ticker ticker = new Ticker(this::tick);
-    private final SerialTask rounds = new SerialTask(this::checkNext);
-    private final Map<String, Failing> failing = new ConcurrentSkipListMap<>();
+    private final FailingWork failing;
 
     /** No pass of a partition begins while it is paused. */
     private final Map<StoredTopic, Pauses> paused = new ConcurrentHashMap<>();
 
-    /** The due partitions that have not had their turn yet; used by one round at a time. */
-    private Iterator<String> turn = Collections.emptyIterator();
-
-    /** The current pass, and the sum of the earlier ones. Guarded by this. */
-    private @Nullable CompactionPass running;
+    /** The current pass, and the sum of the earlier ones. Changed under the lock. */
+    private volatile @Nullable CompactionPass running;
 
     private CleanerReport finished = CleanerReport.NONE;
 
     private volatile Set<Integer> knownLive = Set.of();
-    private volatile boolean isStopped;
 
     public Cleaner(CleanerNode node, CleanerOptions options) {
+        this(node, options, new FailingWork());
+    }
+
+    private Cleaner(CleanerNode node, CleanerOptions options, FailingWork failing) {
+        super(
+                new JobOutcomes(failing, node.store().clock(), ACTION, "a topic"),
+                () -> new Backoff(node.store().clock(), RETRY_MILLIS_MIN, RETRY_MILLIS_MAX));
+        this.failing = failing;
         this.node = node;
         this.options = options;
         this.clock = node.store().clock();
-        this.throttle = new Throttle(node.scheduler(), options.bytesPerSecond());
+        this.pace = new Pace(Pace.Kind.COMPACTION, options.bytesPerSecond(), node.load());
         this.futureDates = new FutureDates(clock);
         this.repairs = new Repairs(node);
     }
 
-    /** Has the next tick check the changed partitions that may need a pass. */
     @Override
     public void onChange(ViewChange change) {
         ClusterMetadata view = node.metadata().view();
         for (String name : change.topics().orElseGet(() -> view.topics().keySet())) {
             seenPasses.compute(name, (same, before) -> passOf(view, name, before));
-            if (view.topic(name).filter(this::needsCheck).isPresent()) {
-                due.add(name);
-                ticker.request();
-            } else {
-                due.remove(name);
-                failing.remove(name);
-            }
         }
+        super.onChange(change);
+    }
+
+    @Override
+    protected boolean concerns(String name) {
+        return node.metadata().view().topic(name).filter(this::needsCheck).isPresent();
+    }
+
+    @Override
+    protected boolean isWanted(String name) {
+        ClusterMetadata view = node.metadata().view();
+        return view.topic(name)
+                .filter(this::needsCheck)
+                .filter(
+                        topic ->
+                                cleanerOf(view, topic, node.liveNodes().get())
+                                        == node.self().nodeId())
+                .isPresent();
+    }
+
+    @Override
+    protected long nowMillis() {
+        return clock.earliestMillis();
     }
 
     private boolean needsCheck(TopicMetadata topic) {
@@ -151,27 +149,13 @@ public final class Cleaner implements MaintainedPart {
     public void monitor() {
         paused.values().removeIf(all -> all.remainingMillis(clock.monotonicMillis()) == 0);
         futureDates.keepOnly(node.metadata().view());
-        for (String name : repairs.refresh()) {
-            due.add(name);
-            ticker.request();
-        }
+        repairs.refresh().forEach(this::wake);
         Set<Integer> live = node.liveNodes().get();
         if (!live.equals(knownLive)) {
             knownLive = Set.copyOf(live);
-            if (due.wakeAll()) {
-                ticker.request();
-            }
+            due.wakeAll();
+            startRound();
         }
-    }
-
-    /** Runs when a partition is due. */
-    public Ticker ticker() {
-        return ticker;
-    }
-
-    @Override
-    public void addTickers(BiConsumer<Period, Ticker> tickers) {
-        tickers.accept(Period.SLOW, ticker);
     }
 
     /** Begins no pass of a partition for this long. It replaces the owner's earlier pause. */
@@ -179,8 +163,7 @@ public final class Cleaner implements MaintainedPart {
         long until = clock.monotonicMillis() + millis;
         paused.compute(
                 partition, (same, all) -> (all == null ? Pauses.NONE : all).with(owner, until));
-        due.wake(partition.name());
-        ticker.request();
+        wake(partition.name());
     }
 
     /** Returns for how much longer a partition is paused. */
@@ -193,19 +176,16 @@ public final class Cleaner implements MaintainedPart {
     }
 
     /** Returns the partitions whose passes have failed or made no progress for a minute. */
-    public synchronized List<TopicFailure> stuck() {
+    public List<TopicFailure> stuck() {
         var stuck = new ArrayList<TopicFailure>();
-        failing.forEach(
-                (name, one) -> {
-                    if (clock.monotonicMillis() - one.sinceMillis() >= STUCK_MILLIS
-                            && node.metadata().view().topic(name).isPresent()) {
-                        stuck.add(new TopicFailure(name, one.cause(), false));
-                    }
-                });
-        if (running != null && running.idleMillis() >= STUCK_MILLIS) {
+        for (FailingWork.Failure one : failing.current()) {
+            stuck.add(new TopicFailure(one.work().partition(), one.cause(), false));
+        }
+        CompactionPass pass = running;
+        if (pass != null && pass.idleMillis() >= STUCK_MILLIS) {
             stuck.add(
                     new TopicFailure(
-                            running.topic().name(),
+                            pass.topic().name(),
                             "the pass is waiting for a disk or another node",
                             false));
         }
@@ -215,43 +195,11 @@ public final class Cleaner implements MaintainedPart {
     /** Ends the current pass, and begins no further one. */
     @Override
     public void stop() {
-        CompactionPass pass;
-        synchronized (this) {
-            isStopped = true;
-            pass = running;
-        }
+        super.stop();
+        CompactionPass pass = running;
         if (pass != null) {
             pass.stop();
         }
-    }
-
-    private boolean tick() {
-        rounds.request();
-        return false;
-    }
-
-    private CompletionStage<?> checkNext() {
-        if (!turn.hasNext()) {
-            turn = due.at(clock.earliestMillis()).iterator();
-        }
-        if (isStopped || !turn.hasNext()) {
-            setAlarm();
-            return AFTER_A_CHANGE;
-        }
-        String name = turn.next();
-        if (turn.hasNext()) {
-            rounds.request();
-        }
-        due.remove(name);
-        due.beginCheck(name);
-        return SegmentScanner.DONE
-                .thenCompose(start -> check(name))
-                .exceptionally(failure -> failed(name, failure))
-                .thenAccept(
-                        nextMillis -> {
-                            due.endCheck(name, nextMillis);
-                            setAlarm();
-                        });
     }
 
     /** Returns how many records a pass would examine now, if that metadata were in force. */
@@ -266,15 +214,8 @@ public final class Cleaner implements MaintainedPart {
                 .thenApply(CompactionPlan::recordsToClean);
     }
 
-    private void setAlarm() {
-        long nextMillis = due.nextMillis();
-        if (nextMillis < Long.MAX_VALUE) {
-            ticker.requestAfter(nextMillis - clock.earliestMillis());
-        }
-    }
-
-    /** Does what is due, and completes with the time of the next check. */
-    private CompletionStage<Long> check(String name) {
+    @Override
+    protected CompletionStage<Long> takeTurn(String name) {
         ClusterMetadata view = node.metadata().view();
         Set<Integer> live = node.liveNodes().get();
         if (!live.equals(knownLive)) {
@@ -283,30 +224,29 @@ public final class Cleaner implements MaintainedPart {
         }
         TopicMetadata topic = view.topic(name).orElse(null);
         if (topic == null || cleanerOf(view, topic, live) != node.self().nodeId()) {
-            failing.remove(name);
-            return AFTER_A_CHANGE;
+            return after(NEVER);
         }
         Optional<SegmentMetadata> damaged = repairs.next(topic);
         if (damaged.isPresent() && !hasPass(topic) && pausedMillis(StoredTopic.of(topic)) == 0) {
             return repair(view, topic, live, damaged.get());
         }
-        long waitMillis = retryMillisOf(name) - clock.monotonicMillis();
-        if (waitMillis > 0) {
-            return in(waitMillis);
-        }
         if (hasPass(topic)) {
             return takeOver(topic, live);
         }
         if (!mayBeDue(topic)) {
-            return AFTER_A_CHANGE;
+            return after(NEVER);
         }
-        waitMillis = pausedMillis(StoredTopic.of(topic));
+        long waitMillis = pausedMillis(StoredTopic.of(topic));
         if (waitMillis > 0 || !clock.isConfirmed()) {
-            return in(Math.max(waitMillis, RETRY_MILLIS_MIN));
+            return after(Math.max(waitMillis, RETRY_MILLIS_MIN));
         }
         return sizesOf(topic)
                 .thenApply(sizes -> CompactionPlan.of(factsOf(view, topic, live, sizes)))
-                .thenCompose(plan -> plan.isDue() ? prepare(plan) : rest(plan));
+                .thenCompose(
+                        plan ->
+                                plan.isDue()
+                                        ? prepare(plan)
+                                        : after(until(plan.nextCheckMillis())));
     }
 
     /**
@@ -322,7 +262,7 @@ public final class Cleaner implements MaintainedPart {
                 .exceptionallyCompose(
                         failure -> {
                             repairs.failed(topic, damaged, failure);
-                            return in(RETRY_MILLIS_MIN);
+                            return after(RETRY_MILLIS_MIN);
                         });
     }
 
@@ -343,16 +283,11 @@ public final class Cleaner implements MaintainedPart {
             long endMillis =
                     seen.sinceMillis() + PATIENCE_MILLIS + bytes / PATIENCE_BYTES_PER_MILLI;
             if (endMillis > clock.monotonicMillis()) {
-                return in(endMillis - clock.monotonicMillis());
+                return after(endMillis - clock.monotonicMillis());
             }
         }
         return CompactionPass.abandon(node, StoredTopic.of(topic), generation)
-                .thenCompose(ended -> AFTER_A_CHANGE);
-    }
-
-    private CompletionStage<Long> rest(CompactionPlan plan) {
-        failing.remove(plan.facts().topic().name());
-        return CompletableFuture.completedStage(plan.nextCheckMillis());
+                .thenApply(ended -> NEVER);
     }
 
     /** Asks the readers and saves the producers only for a pass that is otherwise due. */
@@ -360,12 +295,7 @@ public final class Cleaner implements MaintainedPart {
         return withinReaders(plan)
                 .thenCompose(this::saveProducers)
                 .thenCompose(
-                        ready ->
-                                ready.isDue()
-                                        ? run(ready)
-                                        : rest(ready)
-                                                .thenCompose(
-                                                        later -> in(CompactionPlan.POLL_MILLIS)));
+                        ready -> ready.isDue() ? run(ready) : after(CompactionPlan.POLL_MILLIS));
     }
 
     private CompletionStage<CompactionPlan> withinReaders(CompactionPlan plan) {
@@ -407,54 +337,33 @@ public final class Cleaner implements MaintainedPart {
             throw Reason.PEER_UNAVAILABLE.refusal(
                     "expected at least %d live nodes, found %d".formatted(majority, live));
         }
-        var pass = new CompactionPass(node, options, throttle, plan);
+        var pass = new CompactionPass(node, options, pace, plan);
         synchronized (this) {
             running = pass;
         }
         return pass.run()
-                .whenComplete((done, failure) -> ended(pass, failure == null))
-                .thenCompose(done -> AFTER_A_CHANGE);
+                .whenComplete((done, failure) -> ended(pass, failure))
+                .thenApply(done -> NEVER);
     }
 
-    private synchronized void ended(CompactionPass pass, boolean isComplete) {
-        running = null;
-        finished =
-                finished.plus(pass.report())
-                        .plus(new CleanerReport(isComplete ? 1 : 0, isComplete ? 0 : 1, 0, 0));
+    private void ended(CompactionPass pass, @Nullable Throwable failure) {
         String name = pass.topic().name();
-        if (isComplete) {
-            Optional.ofNullable(failing.remove(name)).ifPresent(before -> before.log().succeeded());
-        } else if (!pass.isRepair()) {
+        if (failure != null && !pass.isRepair()) {
             // A pass that timed out was already stuck, and must not look healthy during its retry.
-            failing.putIfAbsent(
-                    name, new Failing(name, clock.monotonicMillis() - pass.idleMillis()));
+            long sinceMillis = clock.monotonicMillis() - pass.idleMillis();
+            failing.failed(
+                    new FailingWork.Work(ACTION, name, name),
+                    failure,
+                    sinceMillis,
+                    () -> !isStopped() && isWanted(name));
         }
-    }
-
-    /** Returns the time of the retry. */
-    private long failed(String name, Throwable failure) {
-        OutOfMemory.check(failure);
-        if (isStopped || node.metadata().view().topic(name).isEmpty()) {
-            return Long.MAX_VALUE;
+        int complete = failure == null ? 1 : 0;
+        synchronized (this) {
+            running = null;
+            finished =
+                    finished.plus(pass.report())
+                            .plus(new CleanerReport(complete, 1 - complete, 0, 0));
         }
-        long now = clock.monotonicMillis();
-        String cause = Refusals.of(failure).message();
-        Failing before = failing.getOrDefault(name, new Failing(name, now));
-        long pause =
-                Math.min(RETRY_MILLIS_MAX, Math.max(RETRY_MILLIS_MIN, 2 * before.pauseMillis()));
-        failing.put(
-                name, new Failing(before.sinceMillis(), now + pause, pause, cause, before.log()));
-        before.log().failed(cause);
-        return clock.earliestMillis() + pause;
-    }
-
-    private long retryMillisOf(String name) {
-        Failing failed = failing.get(name);
-        return failed == null ? 0 : failed.retryMillis();
-    }
-
-    private CompletionStage<Long> in(long millis) {
-        return CompletableFuture.completedStage(clock.earliestMillis() + millis);
     }
 
     private CompletionStage<Map<Integer, SegmentSize>> sizesOf(TopicMetadata topic) {

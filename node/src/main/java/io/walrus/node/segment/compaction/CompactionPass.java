@@ -26,8 +26,8 @@ import io.walrus.node.storage.packed.PackedWriter;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.MemoryPlan.Fraction;
+import io.walrus.node.task.Pace;
 import io.walrus.node.task.Reservation;
-import io.walrus.node.task.Throttle;
 import io.walrus.report.Usage;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,15 +72,13 @@ final class CompactionPass {
     private int inputCount;
     private int outputCount;
 
-    CompactionPass(
-            CleanerNode node, CleanerOptions options, Throttle throttle, CompactionPlan plan) {
+    CompactionPass(CleanerNode node, CleanerOptions options, Pace pace, CompactionPlan plan) {
         this.node = node;
         this.options = options;
         this.plan = plan;
         this.topic = StoredTopic.of(plan.facts().topic());
         this.generation = plan.facts().passes().generation() + 1;
-        this.scanner =
-                new SegmentScanner(topic, node, plan.isMergeOnly(), throttle, this::afterStep);
+        this.scanner = new SegmentScanner(topic, node, plan.isMergeOnly(), pace, this::afterStep);
         this.memory = node.memory().newReservation();
         this.workingBytes =
                 Math.max(WORKING_BYTES_MIN, Fraction.COMPACTION.of(node.memory()) - BUFFER_BYTES);

@@ -9,15 +9,14 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.RecordSink;
+import io.walrus.node.task.Pace;
 import io.walrus.node.task.Stages;
-import io.walrus.node.task.Throttle;
 import io.walrus.node.task.TimeSlice;
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -63,7 +62,7 @@ final class SegmentScanner {
     private final StoredTopic topic;
     private final CleanerNode node;
     private final boolean keepsProducers;
-    private final Throttle throttle;
+    private final Pace pace;
     private final LongConsumer afterStep;
     private final TimeSlice slice;
 
@@ -81,12 +80,12 @@ final class SegmentScanner {
             StoredTopic topic,
             CleanerNode node,
             boolean keepsProducers,
-            Throttle throttle,
+            Pace pace,
             LongConsumer afterStep) {
         this.keepsProducers = keepsProducers;
         this.topic = topic;
         this.node = node;
-        this.throttle = throttle;
+        this.pace = pace;
         this.afterStep = afterStep;
 
         this.slice = new TimeSlice(node.scheduler());
@@ -127,15 +126,10 @@ final class SegmentScanner {
         return node.store().onWorker(work);
     }
 
-    /** Runs an action for one item after the other, until one fails. */
+    /** Starts an action on a storage worker for one item after the other, until one fails. */
     <T> CompletionStage<Void> forEach(List<T> items, Function<T, CompletionStage<?>> action) {
-        var next = new AtomicInteger();
-        return repeat(
-                () ->
-                        next.get() == items.size()
-                                ? CompletableFuture.completedStage(false)
-                                : action.apply(items.get(next.getAndIncrement()))
-                                        .thenApply(done -> true));
+        return Stages.inOrder(
+                items, item -> onWorker(() -> action.apply(item)).thenCompose(stage -> stage));
     }
 
     /** Starts a step on a storage worker, again and again until it completes with false. */
@@ -197,9 +191,7 @@ final class SegmentScanner {
             }
             isBusy = !node.load().isIdle();
             stepBytesMax = isBusy ? BUSY_STEP_BYTES_MAX : STEP_BYTES_MAX;
-            long bytes = written + read / READS_PER_WRITE;
-            long cost = isBusy ? node.load().costOf(bytes, throttle.bytesPerSecond()) : 0;
-            return throttle.after(cost)
+            return pace.after(written + read / READS_PER_WRITE)
                     .thenCompose(
                             paid ->
                                     needed >= endIndex

@@ -1,14 +1,14 @@
 package io.walrus.node.segment.replica;
 
 import io.walrus.node.segment.Deletions;
-import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
-import io.walrus.node.task.FailureLog;
+import io.walrus.node.task.AppendLoad;
+import io.walrus.node.task.JobOutcomes;
+import io.walrus.node.task.Pace;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SerialTask;
-import io.walrus.node.task.Throttle;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
@@ -41,13 +41,21 @@ public final class DeletionQueue implements Deletions {
     /** The seals of other topics wait for a batch. */
     private static final int BATCH_ITEMS_MAX = 256;
 
+    private static final long RETRY_MILLIS = 125;
+
+    /**
+     * A failed batch leaves the queue, so its failure expires unless it is queued and fails again.
+     */
+    private static final long FAILURE_MILLIS = 60_000;
+
     private final SegmentStore store;
     private final BooleanSupplier isNearlyFull;
-    private final Throttle throttle;
+    private final Pace pace;
     private final AppendLoad load;
     private final AtomicLong createdSegments = new AtomicLong();
     private final SerialTask deleting = new SerialTask(this::deleteNext);
-    private final FailureLog failures = new FailureLog(() -> "deleting removed data on this node");
+    private final Scheduler scheduler;
+    private final JobOutcomes outcomes;
     private final Set<StoredSegment> segments = new LinkedHashSet<>();
     private final Set<StoredTopic> topics = new LinkedHashSet<>();
     private volatile Runnable whenFailed = () -> {};
@@ -57,11 +65,14 @@ public final class DeletionQueue implements Deletions {
     public DeletionQueue(SegmentStore store, Scheduler scheduler, BooleanSupplier isNearlyFull) {
         this.store = store;
         this.isNearlyFull = isNearlyFull;
-        this.throttle = new Throttle(scheduler, BYTES_PER_SECOND);
+        this.scheduler = scheduler;
+        this.outcomes =
+                new JobOutcomes(store.failingWork(), store.clock(), "deleting", "removed data");
         this.load =
                 new AppendLoad(
                         scheduler,
                         () -> store.appendedBytes() + createdSegments.get() * STREAM_BYTES_MIN);
+        this.pace = new Pace(Pace.Kind.DELETION, BYTES_PER_SECOND, load);
     }
 
     @Override
@@ -110,10 +121,7 @@ public final class DeletionQueue implements Deletions {
 
     @Override
     public long millisFor(int count) {
-        return isPaced()
-                ? load.costToStayAhead(count * STREAM_BYTES_MIN, BYTES_PER_SECOND)
-                        / (BYTES_PER_SECOND / 1_000)
-                : 0;
+        return isPaced() ? count * STREAM_BYTES_MIN * 1_000 / scaled(BYTES_PER_SECOND) : 0;
     }
 
     @Override
@@ -135,7 +143,7 @@ public final class DeletionQueue implements Deletions {
         var someSegments = new ArrayList<StoredSegment>();
         var someTopics = new LinkedHashSet<StoredTopic>();
         long cost = 0;
-        long costMax = isPaced() ? BATCH_BYTES : UNPACED_BATCH_BYTES;
+        long costMax = scaled(isPaced() ? BATCH_BYTES : UNPACED_BATCH_BYTES);
         while (cost < costMax
                 && someSegments.size() + someTopics.size() < BATCH_ITEMS_MAX
                 && !isEmpty()) {
@@ -143,13 +151,12 @@ public final class DeletionQueue implements Deletions {
             Optional<StoredTopic> topic = take(topics);
             segment.ifPresent(someSegments::add);
             topic.ifPresent(someTopics::add);
-            long bytes =
+            cost +=
                     segment.map(this::bytesOf).orElse(0L)
                             + (topic.isPresent() ? STREAM_BYTES_MIN : 0);
-            cost += load.costToStayAhead(bytes, BYTES_PER_SECOND);
         }
         store.delete(someSegments, someTopics);
-        failures.succeeded();
+        outcomes.succeeded("", "");
         return cost;
     }
 
@@ -163,18 +170,24 @@ public final class DeletionQueue implements Deletions {
         if (isStopped) {
             return CompletableFuture.completedStage(null);
         }
-        failures.failed(Refusals.of(failure).message());
+        long endMillis = store.clock().monotonicMillis() + FAILURE_MILLIS;
+        outcomes.failed(
+                "", "", () -> !isStopped && store.clock().monotonicMillis() < endMillis, failure);
         whenFailed.run();
-        return throttle.after(BATCH_BYTES);
+        return scheduler.delay(RETRY_MILLIS);
     }
 
     /** A pause lasts at most a second, because the disk may fill up meanwhile. */
     private CompletionStage<Void> pause(long cost) {
-        return throttle.after(isPaced() ? Math.min(cost, BYTES_PER_SECOND) : 0);
+        return pace.after(isPaced() ? Math.min(cost, scaled(BYTES_PER_SECOND)) : 0);
+    }
+
+    private long scaled(long nominalBytes) {
+        return (long) (nominalBytes * pace.busyFactor());
     }
 
     private boolean isPaced() {
-        return !load.isSurelyIdle() && !isUrgent();
+        return !load.isIdle() && !isUrgent();
     }
 
     private synchronized boolean isEmpty() {

@@ -10,21 +10,20 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
-import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.PackJob;
 import io.walrus.node.storage.copy.SegmentJob;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.packed.PackReport;
-import io.walrus.node.task.FailureLog;
-import io.walrus.node.task.MaintainedPart;
+import io.walrus.node.task.AppendLoad;
+import io.walrus.node.task.Backoff;
+import io.walrus.node.task.JobOutcomes;
+import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.Pace;
 import io.walrus.node.task.Reservation;
-import io.walrus.node.task.Scheduler;
-import io.walrus.node.task.SerialTask;
-import io.walrus.node.task.Throttle;
-import io.walrus.node.task.Ticker;
+import io.walrus.node.task.Stages;
 import io.walrus.wal.WalOptions;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -32,8 +31,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,17 +42,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Any thread may call; nothing blocks. The lock guards the queue and the counters.
  */
-public final class SegmentPacker implements MaintainedPart {
+public final class SegmentPacker extends JobRunner {
 
     private static final System.Logger LOG = System.getLogger(SegmentPacker.class.getName());
-
-    /** How much faster the node works while nothing is being appended. */
-    private static final int IDLE_SPEEDUP = 8;
 
     /** The steps before and after the blocks sync the disk, which slows appends too. */
     private static final int BLOCKS_PER_SYNC = 4;
 
-    private static final long RETRY_MILLIS = 10_000;
+    private static final long RETRY_MILLIS_MIN = 5_000;
+    private static final long RETRY_MILLIS_MAX = 10_000;
 
     /** Room for a description, which is usually much smaller. */
     private static final long DESCRIPTION_BYTES = 1 << 20;
@@ -70,19 +67,13 @@ public final class SegmentPacker implements MaintainedPart {
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
-    private final Scheduler scheduler;
     private final MemoryBudget memory;
     private final boolean isEnabled;
-    private final Throttle throttle;
-    private final AppendLoad load;
+    private final Pace pace;
     private final ChangedSegments changed = new ChangedSegments();
-    private final Ticker ticker = new Ticker(this::tick);
-    private final SerialTask packing = new SerialTask(this::packNext);
-    private final FailureLog failureLog =
-            new FailureLog(() -> "compressing or indexing a sealed segment");
 
     /** The first one is being packed. */
-    private final Set<StoredSegment> due = new LinkedHashSet<>();
+    private final Set<StoredSegment> pending = new LinkedHashSet<>();
 
     private long packedSegments;
     private long logicalBytes;
@@ -90,33 +81,30 @@ public final class SegmentPacker implements MaintainedPart {
     private long incompressibleSegments;
     private long failures;
 
-    private volatile boolean isStopped;
-
     public SegmentPacker(
             LeaseHolder self,
             MetadataService metadata,
             SegmentStore store,
-            Scheduler scheduler,
             MemoryBudget memory,
             AppendLoad load) {
+        super(
+                new JobOutcomes(
+                        store.failingWork(),
+                        store.clock(),
+                        "compressing or indexing",
+                        "a sealed segment"),
+                () -> new Backoff(store.clock(), RETRY_MILLIS_MIN, RETRY_MILLIS_MAX));
         long bytesPerSecond = store.packOptions().bytesPerSecond();
         this.self = self;
         this.metadata = metadata;
         this.store = store;
-        this.scheduler = scheduler;
         this.memory = memory;
         this.isEnabled = bytesPerSecond > 0;
-        this.throttle =
-                new Throttle(
-                        scheduler,
-                        isEnabled ? bytesPerSecond : PackOptions.DEFAULTS.bytesPerSecond());
-        this.load = load;
-    }
-
-    /** Starts on the segments that have become due. */
-    @Override
-    public void addTickers(BiConsumer<Period, Ticker> tickers) {
-        tickers.accept(Period.SLOW, ticker);
+        this.pace =
+                new Pace(
+                        Pace.Kind.COMPRESSION,
+                        isEnabled ? bytesPerSecond : PackOptions.DEFAULTS.bytesPerSecond(),
+                        load);
     }
 
     /** Queues the segments of the topics that have changed. */
@@ -131,15 +119,9 @@ public final class SegmentPacker implements MaintainedPart {
         }
     }
 
-    /** Abandons the current segment after its next step. */
-    @Override
-    public void stop() {
-        isStopped = true;
-    }
-
     public synchronized PackReport report() {
         return new PackReport(
-                due.size(),
+                pending.size(),
                 packedSegments,
                 logicalBytes,
                 storedBytes,
@@ -148,7 +130,7 @@ public final class SegmentPacker implements MaintainedPart {
     }
 
     private boolean isAllowed(ClusterMetadata view, TopicMetadata topic) {
-        return !isStopped
+        return !isStopped()
                 && view.featureLevel() >= FeatureLevel.RECOVERY
                 && !TopicKind.of(topic.name()).isInternal();
     }
@@ -174,7 +156,7 @@ public final class SegmentPacker implements MaintainedPart {
                 StoredSegment segment = StoredSegment.of(topic, known.number());
                 if (workFor(view, segment, known.count().getAsLong()) != Work.NONE) {
                     enqueue(segment);
-                    ticker.request();
+                    wake(ALL);
                 }
             }
         }
@@ -200,30 +182,31 @@ public final class SegmentPacker implements MaintainedPart {
                 .filter(task -> task.work() != Work.NONE);
     }
 
-    private boolean tick() {
-        if (packing.isIdle()) {
-            packing.request();
-            return false;
-        }
-        // The last round may have just found the queue empty.
+    @Override
+    protected boolean concerns(String all) {
         return firstDue().isPresent();
     }
 
-    private CompletionStage<?> packNext() {
-        Optional<StoredSegment> next = firstDue();
-        if (next.isEmpty() || isStopped) {
-            return CompletableFuture.completedStage(null);
-        }
-        StoredSegment segment = next.get();
+    /** Each segment reports its own attempts, so that another's success cannot hide its failure. */
+    @Override
+    protected boolean isWanted(String all) {
+        return false;
+    }
+
+    @Override
+    protected CompletionStage<Long> takeTurn(String all) {
+        StoredSegment segment = firstDue().orElseThrow();
         Optional<Task> task = taskFor(segment);
-        packing.request();
         if (task.isEmpty()) {
             dequeue(segment);
-            return CompletableFuture.completedStage(null);
+            return after(0);
         }
-        return run(task.get())
-                .handle((done, failure) -> afterAttempt(segment, failure))
-                .thenCompose(scheduler::delay);
+        return outcomes.attempt(
+                        segment.toString(),
+                        segment.topic().name(),
+                        () -> taskFor(segment).isPresent(),
+                        () -> run(task.get()))
+                .handle((done, failure) -> afterAttempt(segment, failure));
     }
 
     /** A follower may not have heard of the seal, and must not store further entries. */
@@ -241,9 +224,9 @@ public final class SegmentPacker implements MaintainedPart {
                 task.work() == Work.PACK
                         ? store.packJob(segment, count, reserved)
                         : store.replicas().describeJob(segment, count);
-        var ended = new CompletableFuture<Void>();
-        continueAfter(sealed.thenCompose(done -> requireRoom(task)), task, job, ended);
-        return ended.exceptionallyCompose(
+        return sealed.thenCompose(done -> requireRoom(task))
+                .thenCompose(done -> runSteps(task, job))
+                .exceptionallyCompose(
                         failure ->
                                 close(job)
                                         .thenCompose(
@@ -274,31 +257,20 @@ public final class SegmentPacker implements MaintainedPart {
         }
     }
 
-    /**
-     * Each step completes {@code ended} or starts the next one, so no chain of stages builds up.
-     */
-    private void continueAfter(
-            CompletionStage<Void> pause, Task task, SegmentJob job, CompletableFuture<Void> ended) {
-        var unused =
-                pause.thenCompose(over -> store.onWorker(() -> step(task, job, ended)))
-                        .exceptionally(ended::completeExceptionally);
-    }
-
-    private boolean step(Task task, SegmentJob job, CompletableFuture<Void> ended) {
+    /** Returns the pause after the step, which completes with whether another step follows. */
+    private CompletionStage<Boolean> step(Task task, SegmentJob job) {
         if (!job.isRunning() || !taskFor(task.segment()).equals(Optional.of(task))) {
-            return ended.complete(null);
+            return CompletableFuture.completedStage(false);
         }
         requireRoomFor(0);
-        continueAfter(throttle.after(costOf(job.step())), task, job, ended);
-        return false;
+        long readBytes = job.step();
+        long syncBytes = (long) BLOCKS_PER_SYNC * store.packOptions().blockBytes();
+        return pace.after(readBytes > 0 ? readBytes : syncBytes).thenApply(over -> true);
     }
 
-    private long costOf(long readBytes) {
-        long bytes =
-                readBytes > 0
-                        ? readBytes
-                        : (long) BLOCKS_PER_SYNC * store.packOptions().blockBytes();
-        return load.isIdle() ? bytes / IDLE_SPEEDUP : load.costOf(bytes, throttle.bytesPerSecond());
+    private CompletionStage<Void> runSteps(Task task, SegmentJob job) {
+        return Stages.repeat(
+                () -> store.onWorker(() -> step(task, job)).thenCompose(pause -> pause));
     }
 
     private CompletionStage<Void> close(SegmentJob job) {
@@ -331,14 +303,12 @@ public final class SegmentPacker implements MaintainedPart {
         }
     }
 
-    /** Returns the pause before the next segment. One that has failed goes to the end. */
+    /** A segment that has failed goes to the end, and fails the turn. */
     private long afterAttempt(StoredSegment segment, @Nullable Throwable failure) {
         dequeue(segment);
-        if (failure == null) {
-            failureLog.succeeded();
-        }
+
         // A deletion or damage also ends an attempt, and is handled elsewhere.
-        if (isStopped || taskFor(segment).isEmpty()) {
+        if (taskFor(segment).isEmpty()) {
             return 0;
         }
         enqueue(segment);
@@ -348,19 +318,18 @@ public final class SegmentPacker implements MaintainedPart {
         synchronized (this) {
             failures++;
         }
-        failureLog.failed(segment + ": " + Refusals.of(failure).message());
-        return RETRY_MILLIS;
+        throw new CompletionException(failure);
     }
 
     private synchronized void enqueue(StoredSegment segment) {
-        due.add(segment);
+        pending.add(segment);
     }
 
     private synchronized void dequeue(StoredSegment segment) {
-        due.remove(segment);
+        pending.remove(segment);
     }
 
     private synchronized Optional<StoredSegment> firstDue() {
-        return due.isEmpty() ? Optional.empty() : Optional.of(due.iterator().next());
+        return pending.isEmpty() ? Optional.empty() : Optional.of(pending.iterator().next());
     }
 }

@@ -4,7 +4,6 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.Outcome;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
@@ -16,13 +15,12 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
-import io.walrus.node.task.MaintainedPart;
+import io.walrus.node.task.Backoff;
+import io.walrus.node.task.FailingWork;
+import io.walrus.node.task.JobOutcomes;
+import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.Scheduler;
-import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Ticker;
-import java.util.Collections;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +32,7 @@ import java.util.function.BiConsumer;
  * Applies the rules of the topics that this node leads, and seals their open segments by age, one
  * topic after the other. Any thread; nothing blocks.
  */
-public final class RetentionMonitor implements MaintainedPart {
+public final class RetentionMonitor extends JobRunner {
 
     private static final System.Logger LOG = System.getLogger(RetentionMonitor.class.getName());
 
@@ -45,6 +43,9 @@ public final class RetentionMonitor implements MaintainedPart {
     private static final long PAUSE_MILLIS_MAX = 500;
 
     private static final long PASS_PAUSES_MILLIS_MAX = 30_000;
+
+    /** A retry also waits for the next pass. A longer pause could let a disk fill up. */
+    private static final long RETRY_MILLIS = 100;
 
     private final LeaseHolder self;
     private final MetadataService metadata;
@@ -63,14 +64,6 @@ public final class RetentionMonitor implements MaintainedPart {
      */
     private final Map<StoredSegment, Long> rescues = new ConcurrentHashMap<>();
 
-    private final SerialTask rounds = new SerialTask(this::applyNext);
-
-    /** The topics that the current pass has not reached yet; used by one round at a time. */
-    private Iterator<String> pass = Collections.emptyIterator();
-
-    private int passSize;
-    private final DueTopics due = new DueTopics();
-
     /** The cluster's rule at the last change of the metadata. */
     private volatile RetentionRule clusterRule = RetentionRule.EVERYTHING;
 
@@ -83,7 +76,11 @@ public final class RetentionMonitor implements MaintainedPart {
             SegmentRemoval removal,
             Deletions deletions,
             NodeSurvey survey,
+            FailingWork failing,
             Scheduler scheduler) {
+        super(
+                new JobOutcomes(failing, survey.clock(), "removing old segments of", "a topic"),
+                () -> new Backoff(survey.clock(), RETRY_MILLIS, RETRY_MILLIS));
         this.scheduler = scheduler;
         this.self = self;
         this.metadata = metadata;
@@ -132,7 +129,7 @@ public final class RetentionMonitor implements MaintainedPart {
                 survey.clock().latestMillis());
     }
 
-    /** Periodically; joins a pass over the topics that is in progress. */
+    /** Starts a pass over the topics that are due. */
     @Override
     public void monitor() {
         futureDates.keepOnly(metadata.view());
@@ -141,7 +138,7 @@ public final class RetentionMonitor implements MaintainedPart {
                         segment ->
                                 survey.fullDisks().isEmpty()
                                         || segment.isRemovedIn(metadata.view()));
-        survey.refresh().whenComplete((checked, failure) -> rounds.request());
+        survey.refresh().whenComplete((checked, failure) -> startPass());
     }
 
     /** Has the next pass check the changed topics, if this node applies a rule to them. */
@@ -153,14 +150,7 @@ public final class RetentionMonitor implements MaintainedPart {
         if (change.topics().isEmpty()) {
             survey.ticker().request();
         }
-        for (String name :
-                change.topics().filter(names -> !hasNewRule).orElse(view.topics().keySet())) {
-            if (metadata.view().topic(name).filter(this::isDue).isPresent()) {
-                due.add(name);
-            } else {
-                due.wake(name);
-            }
-        }
+        super.onChange(hasNewRule ? ViewChange.whole(view) : change);
     }
 
     /** Has the next pass check a topic that has new entries. Cheap enough for every append. */
@@ -168,7 +158,9 @@ public final class RetentionMonitor implements MaintainedPart {
         due.wakeForAppend(topic);
     }
 
-    /** Asks other nodes while something about them is unknown or urgent. */
+    /**
+     * Every append makes its topic due, so {@link #monitor} starts the passes instead of a ticker.
+     */
     @Override
     public void addTickers(BiConsumer<Period, Ticker> tickers) {
         tickers.accept(Period.SLOW, survey.ticker());
@@ -199,45 +191,41 @@ public final class RetentionMonitor implements MaintainedPart {
         return !metadata.view().retentionOf(topic).equals(RetentionRule.EVERYTHING);
     }
 
-    private CompletionStage<Void> applyNext() {
-        if (!pass.hasNext()) {
-            // A full disk concerns every topic.
-            List<String> names =
-                    due.at(
-                            survey.fullDisks().isEmpty()
-                                    ? survey.clock().latestMillis()
-                                    : Long.MAX_VALUE);
-            pass = names.iterator();
-            passSize = names.size();
+    private void startPass() {
+        // A full disk concerns every topic.
+        if (!survey.fullDisks().isEmpty()) {
+            due.wakeAll();
         }
-        if (!pass.hasNext()) {
-            return CompletableFuture.completedStage(null);
+        startRound();
+    }
+
+    @Override
+    protected boolean concerns(String name) {
+        return metadata.view().topic(name).filter(this::isDue).isPresent();
+    }
+
+    @Override
+    protected long nowMillis() {
+        return survey.clock().latestMillis();
+    }
+
+    /** The rule is applied even if the trimmed segments cannot be removed. */
+    @Override
+    protected CompletionStage<Long> takeTurn(String name) {
+        TopicMetadata topic = metadata.view().topic(name).orElse(null);
+        if (topic == null) {
+            return after(NEVER);
         }
-        String name = pass.next();
-        if (pass.hasNext()) {
-            rounds.request();
-        }
-        due.remove(name);
-        Optional<TopicMetadata> topic = metadata.view().topic(name).filter(this::isDue);
-        if (topic.isEmpty()) {
-            return CompletableFuture.completedStage(null);
-        }
-        due.beginCheck(name);
-        StoredTopic stored = StoredTopic.of(topic.get());
-        return CompletableFuture.completedStage(stored)
-                .thenCompose(trimmed::free)
-                .thenCompose(freed -> applyIfPlanned(stored))
-                .handle(
-                        (nextMillis, failure) -> {
-                            boolean isUnfinished =
-                                    failure != null
-                                            || stored.knownIn(metadata.view())
-                                                    .filter(TrimmedSegments::canFree)
-                                                    .isPresent();
-                            due.endCheck(name, isUnfinished ? 0 : nextMillis);
-                            return topic.get();
-                        })
-                .thenCompose(this::pauseAfter);
+        StoredTopic stored = StoredTopic.of(topic);
+        CompletionStage<Void> freed = trimmed.free(stored);
+        return freed.handle((done, failure) -> stored)
+                .thenCompose(this::applyIfPlanned)
+                .thenCombine(freed, (nextMillis, done) -> canFree(stored) ? 0 : nextMillis)
+                .thenCompose(nextMillis -> pauseAfter(topic).thenApply(over -> until(nextMillis)));
+    }
+
+    private boolean canFree(StoredTopic topic) {
+        return topic.knownIn(metadata.view()).filter(TrimmedSegments::canFree).isPresent();
     }
 
     /** Each removal is a Raft write, and removing faster than the files go frees no space. */
@@ -247,10 +235,10 @@ public final class RetentionMonitor implements MaintainedPart {
                         .knownIn(metadata.view())
                         .map(now -> now.firstSegment().number() - before.firstSegment().number())
                         .orElse(0);
-        if (removed == 0 || !pass.hasNext() || !survey.fullDisks().isEmpty()) {
+        if (removed == 0 || !survey.fullDisks().isEmpty()) {
             return CompletableFuture.completedStage(null);
         }
-        long millisMax = Math.min(PAUSE_MILLIS_MAX, PASS_PAUSES_MILLIS_MAX / passSize);
+        long millisMax = Math.min(PAUSE_MILLIS_MAX, shareOfRound(PASS_PAUSES_MILLIS_MAX));
         return scheduler.delay(Math.min(millisMax, deletions.millisFor(removed)));
     }
 
@@ -263,21 +251,13 @@ public final class RetentionMonitor implements MaintainedPart {
     /** Completes with the time of the next check. */
     private CompletionStage<Long> apply(TopicMetadata topic) {
         RetentionRule rule = metadata.view().retentionOf(topic);
-        return CompletableFuture.completedStage(rule)
-                .thenCompose(now -> measure(topic, now))
-                .thenCompose(
-                        known ->
-                                slowest(topic, rule)
-                                        .thenCompose(
-                                                reader ->
-                                                        apply(
-                                                                facts(topic, rule, reader, known),
-                                                                reader)))
-                .exceptionally(
-                        failure -> {
-                            tell(topic, Refusals.of(failure).message());
-                            return 0L;
-                        });
+        return measure(topic, rule).thenCompose(known -> apply(topic, rule, known));
+    }
+
+    private CompletionStage<Long> apply(
+            TopicMetadata topic, RetentionRule rule, Map<Integer, SegmentSize> known) {
+        return slowest(topic, rule)
+                .thenCompose(reader -> apply(facts(topic, rule, reader, known), reader));
     }
 
     /**
@@ -307,47 +287,45 @@ public final class RetentionMonitor implements MaintainedPart {
             SegmentMetadata open = topic.lastSegment();
             CompletionStage<Void> sealed = rollover.start(StoredSegment.of(topic, open.number()));
             if (!survey.fullDisks().isEmpty()) {
-                sealed.thenRun(rounds::request);
+                sealed.thenRun(this::startPass);
             }
         }
         if (!plan.removesAny() || plan.freesFullDisk() && !isRescueDue(topic)) {
             return CompletableFuture.completedStage(nextMillis);
         }
-        return removal.removeBefore(
-                        topic, plan.before(), facts.rule(), reader.map(Readers.Slowest::position))
-                .thenAccept(outcome -> tell(topic, plan, outcome))
+        var proposal =
+                removal.removeBefore(
+                        topic, plan.before(), facts.rule(), reader.map(Readers.Slowest::position));
+        return Refusals.applied(proposal, "the segments may have been removed")
+                .thenRun(() -> tell(topic, plan))
                 .thenApply(removed -> nextMillis);
     }
 
     /** Ordinary removals may be freeing the disk at this moment. */
     private boolean isRescueDue(TopicMetadata topic) {
         long now = survey.clock().monotonicMillis();
-        Long due =
+        Long dueMillis =
                 rescues.putIfAbsent(
                         StoredSegment.of(topic, topic.firstSegment().number()),
                         now + RESCUE_DELAY_MILLIS);
-        if (due == null) {
-            scheduler.schedule(RESCUE_DELAY_MILLIS, rounds::request);
+        if (dueMillis == null) {
+            scheduler.schedule(RESCUE_DELAY_MILLIS, this::startPass);
         }
-        return due != null && now >= due;
+        return dueMillis != null && now >= dueMillis;
     }
 
-    private void tell(TopicMetadata topic, RetentionPlan plan, Outcome outcome) {
-        if (outcome.isApplied()) {
-            metadata.view().topic(topic.name()).ifPresent(this::tellMissed);
-            LOG.log(
-                    plan.freesFullDisk() ? System.Logger.Level.WARNING : System.Logger.Level.INFO,
-                    "removed {0} segments of {1} with {2} entries; the topic now begins at segment {3}{4}",
-                    plan.segments(),
-                    topic.name(),
-                    plan.entries(),
-                    plan.before(),
-                    plan.freesFullDisk()
-                            ? ". A disk is full and one segment exceeded the whole limit, so fewer entries remain than the rule allows"
-                            : "");
-        } else {
-            tell(topic, outcome.toString());
-        }
+    private void tell(TopicMetadata topic, RetentionPlan plan) {
+        metadata.view().topic(topic.name()).ifPresent(this::tellMissed);
+        LOG.log(
+                plan.freesFullDisk() ? System.Logger.Level.WARNING : System.Logger.Level.INFO,
+                "removed {0} segments of {1} with {2} entries; the topic now begins at segment {3}{4}",
+                plan.segments(),
+                topic.name(),
+                plan.entries(),
+                plan.before(),
+                plan.freesFullDisk()
+                        ? ". A disk is full and one segment exceeded the whole limit, so fewer entries remain than the rule allows"
+                        : "");
     }
 
     private void tellMissed(TopicMetadata topic) {
@@ -366,13 +344,5 @@ public final class RetentionMonitor implements MaintainedPart {
                     place,
                     missed);
         }
-    }
-
-    private static void tell(TopicMetadata topic, String why) {
-        LOG.log(
-                System.Logger.Level.WARNING,
-                "could not remove old segments of {0} and will try again: {1}",
-                topic.name(),
-                why);
     }
 }

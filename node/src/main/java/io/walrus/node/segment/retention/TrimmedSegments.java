@@ -14,7 +14,6 @@ import io.walrus.node.task.Scheduler;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Removes the segments whose entries all lie before their partition's start offset, whatever its
@@ -25,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * later entries stay on disk until that segment is removed.
  */
 final class TrimmedSegments {
-
-    private static final System.Logger LOG = System.getLogger(TrimmedSegments.class.getName());
 
     /**
      * Lets the next leader read the producers of a segment, so that it recognizes their resends.
@@ -69,16 +66,14 @@ final class TrimmedSegments {
                         || topic.firstSegment().count().isEmpty());
     }
 
-    /** Frees what can be freed now. A failure is logged, and the next pass of retention retries. */
+    /** Frees what can be freed now. After a failure, the next pass of retention retries. */
     CompletionStage<Void> free(StoredTopic stored) {
         Optional<TopicMetadata> topic =
                 stored.knownIn(metadata.view()).filter(TrimmedSegments::hasAny);
         if (topic.isEmpty()) {
             return CompletableFuture.completedStage(null);
         }
-        return removeSealed(topic.get())
-                .thenCompose(removed -> closeOpen(topic.get()))
-                .exceptionally(failure -> warn(stored, failure));
+        return removeSealed(topic.get()).thenCompose(removed -> closeOpen(topic.get()));
     }
 
     private CompletionStage<Void> removeSealed(TopicMetadata topic) {
@@ -116,14 +111,5 @@ final class TrimmedSegments {
                                                 .thenRun(freeLater);
                             }
                         });
-    }
-
-    private static @Nullable Void warn(StoredTopic topic, Throwable failure) {
-        LOG.log(
-                System.Logger.Level.WARNING,
-                "could not remove the trimmed segments of {0} and will try again: {1}",
-                topic,
-                Refusals.of(failure).message());
-        return null;
     }
 }

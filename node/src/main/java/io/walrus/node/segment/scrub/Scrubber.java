@@ -3,18 +3,19 @@ package io.walrus.node.segment.scrub;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.replica.AppendLoad;
 import io.walrus.node.segment.tiering.ObjectScrub;
 import io.walrus.node.storage.ScrubStore.Piece;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.AppendLoad;
+import io.walrus.node.task.Backoff;
 import io.walrus.node.task.FailureLog;
-import io.walrus.node.task.MaintainedPart;
-import io.walrus.node.task.Scheduler;
-import io.walrus.node.task.SerialTask;
-import io.walrus.node.task.Throttle;
+import io.walrus.node.task.JobOutcomes;
+import io.walrus.node.task.JobRunner;
+import io.walrus.node.task.Pace;
 import io.walrus.report.ScrubReport;
 import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
@@ -22,7 +23,6 @@ import io.walrus.wal.WalException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -35,7 +35,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Any thread may call; nothing blocks. The steps run on one storage worker at a time, and own
  * the fields that are not thread-safe.
  */
-public final class Scrubber implements MaintainedPart {
+public final class Scrubber extends JobRunner {
 
     /** The values of the metrics. The counts begin when the node starts. */
     public record Totals(
@@ -55,24 +55,19 @@ public final class Scrubber implements MaintainedPart {
     /** What a segment costs however small it is, because its file has to be opened. */
     private static final int SEGMENT_BYTES_MIN = 32 << 10;
 
-    private static final int IDLE_SPEEDUP = 8;
-
     /** A node that has just started has more urgent work than a new pass. */
     private static final long START_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
     private static final long SAVE_MILLIS = TimeUnit.MINUTES.toMillis(1);
-    private static final long RETRY_MILLIS = 10_000;
+    private static final long RETRY_MILLIS_MIN = 5_000;
+    private static final long RETRY_MILLIS_MAX = 10_000;
 
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
-    private final Scheduler scheduler;
-    private final AppendLoad load;
     private final ObjectScrub objects;
     private final long intervalMillis;
-    private final Throttle throttle;
-    private final SerialTask steps = new SerialTask(this::nextStep);
-    private final FailureLog readFailures = new FailureLog(() -> "scrubbing a segment");
+    private final Pace pace;
     private final FailureLog saveFailures = new FailureLog(() -> "saving the scrub's progress");
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong damagedSegments = new AtomicLong();
@@ -85,24 +80,23 @@ public final class Scrubber implements MaintainedPart {
     /** A restart forgets the damage that was not repaired, so a new pass has to find it again. */
     private volatile boolean mayHaveForgottenDamage;
 
-    private volatile boolean isStopped;
     private volatile long savedMillis;
 
     public Scrubber(
             LeaseHolder self,
             MetadataService metadata,
             SegmentStore store,
-            Scheduler scheduler,
             AppendLoad load,
             ObjectScrub objects,
             ScrubOptions options) {
+        super(
+                new JobOutcomes(store.failingWork(), store.clock(), "scrubbing", "the segments"),
+                () -> new Backoff(store.clock(), RETRY_MILLIS_MIN, RETRY_MILLIS_MAX));
         this.self = self;
         this.metadata = metadata;
         this.store = store;
-        this.scheduler = scheduler;
-        this.load = load;
         this.intervalMillis = options.intervalMillis();
-        this.throttle = new Throttle(scheduler, options.bytesPerSecond());
+        this.pace = new Pace(Pace.Kind.SCRUB, options.bytesPerSecond(), load);
         this.progress =
                 store.scrubs()
                         .savedAtStart()
@@ -117,8 +111,9 @@ public final class Scrubber implements MaintainedPart {
     @Override
     public void monitor() {
         objects.resume();
-        if (hasPass() || hasUnsavedObjects()) {
-            steps.request();
+        if (concerns(ALL)) {
+            wake(ALL);
+            startRound();
         }
     }
 
@@ -127,12 +122,13 @@ public final class Scrubber implements MaintainedPart {
         if (progress.running().isEmpty()) {
             isRequested = true;
         }
-        steps.request();
+        wake(ALL);
+        startRound();
     }
 
     @Override
     public void stop() {
-        isStopped = true;
+        super.stop();
         objects.stop();
     }
 
@@ -203,21 +199,18 @@ public final class Scrubber implements MaintainedPart {
                 && Math.max(ageMillis(), objects.runningMillis()) / 2 > intervalMillis;
     }
 
-    private CompletionStage<?> nextStep() {
-        if (isStopped || !(hasPass() || hasUnsavedObjects())) {
-            return CompletableFuture.completedStage(null);
-        }
-        CompletionStage<Long> step = store.onWorker(this::step);
-        steps.request();
-        return step.thenCompose(cost -> throttle.after(load.isIdle() ? cost / IDLE_SPEEDUP : cost))
-                .exceptionallyCompose(this::pauseAfter);
+    /** A pass follows the clock, not the metadata. */
+    @Override
+    public void onChange(ViewChange change) {}
+
+    @Override
+    protected boolean concerns(String all) {
+        return hasPass() || hasUnsavedObjects();
     }
 
-    private CompletionStage<Void> pauseAfter(Throwable failure) {
-        if (!isStopped) {
-            readFailures.failed(Refusals.of(failure).message());
-        }
-        return scheduler.delay(RETRY_MILLIS);
+    @Override
+    protected CompletionStage<Long> takeTurn(String all) {
+        return store.onWorker(this::step).thenCompose(pace::after).thenApply(over -> 0L);
     }
 
     /** Returns the number of bytes to charge. */
@@ -253,7 +246,6 @@ public final class Scrubber implements MaintainedPart {
                 isDamaged(segment, count)
                         ? Piece.DAMAGED
                         : store.scrubs().verify(segment, at.rest(), PIECE_BYTES);
-        readFailures.succeeded();
         bytes.addAndGet(piece.bytes());
         progress = progress.advanced(pass.after(at, segment, piece));
         if (piece.isDamaged()) {
@@ -288,7 +280,7 @@ public final class Scrubber implements MaintainedPart {
     private void save() {
         savedMillis = nowMillis();
         progress = progress.withObjects(objects.latest());
-        if (isStopped || store.writeFault().isPresent()) {
+        if (isStopped() || store.writeFault().isPresent()) {
             return;
         }
         try {
@@ -306,9 +298,5 @@ public final class Scrubber implements MaintainedPart {
 
     private long ageMillis() {
         return progress.ageMillis(nowMillis());
-    }
-
-    private long nowMillis() {
-        return store.clock().monotonicMillis();
     }
 }

@@ -12,9 +12,9 @@ import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.CatalogKey.Found;
 import io.walrus.node.storage.remote.Ownership;
 import io.walrus.node.storage.remote.PartitionCatalog;
-import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Backoff;
+import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.Stages;
-import io.walrus.node.task.Ticker;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -32,7 +32,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Any thread may call; nothing blocks.
  */
-final class CatalogWriter {
+final class CatalogWriter extends JobRunner {
     /** A node updates a partition's catalog at most this often. */
     private static final long INTERVAL_MILLIS = 10_000;
 
@@ -58,19 +58,14 @@ final class CatalogWriter {
     private record Listing(List<CatalogKey> keys, Optional<Found> newest) {}
 
     private final TieringNode node;
-    private final PartitionTurns turns;
-    private final RetryPause pause;
-    private final JobOutcomes outcomes;
-    private final SerialTask rounds = new SerialTask(this::takeNextTurn);
+    private final Backoff pause;
     private final Map<String, Confirmed> confirmed = new ConcurrentHashMap<>();
     private final Map<String, CompletableFuture<Void>> updates = new ConcurrentHashMap<>();
-    private volatile boolean isStopped;
 
     CatalogWriter(TieringNode node) {
+        super(node.outcomesOf("writing the catalog of", "a topic"), node::newBackoff);
         this.node = node;
-        this.turns = new PartitionTurns(node, rounds::request);
-        this.pause = new RetryPause(node);
-        this.outcomes = new JobOutcomes(node, "writing the catalog of", "a topic");
+        this.pause = node.newBackoff();
     }
 
     /** Returns whether a partition must have a catalog, in a cluster with an object store. */
@@ -80,18 +75,26 @@ final class CatalogWriter {
                         || topic.segments().stream().anyMatch(row -> row.remote().isPresent()));
     }
 
-    Ticker ticker() {
-        return turns.ticker();
+    /** A former leader remembers its last update for one interval, in case it leads again. */
+    @Override
+    protected boolean concerns(String partition) {
+        return millisUntilAge(partition, INTERVAL_MILLIS) > 0
+                || (node.hasStore() && ledHere(node.view(), partition).isPresent());
     }
 
-    void onChange(ClusterMetadata view, String partition) {
-        if (confirmed.containsKey(partition) || ledHere(view, partition).isPresent()) {
-            turns.after(partition, 0);
-        }
+    @Override
+    protected boolean isWanted(String partition) {
+        return node.mayWriteToStore() && ledHere(node.view(), partition).isPresent();
     }
 
-    void stop() {
-        isStopped = true;
+    @Override
+    protected void forget(String partition) {
+        confirmed.remove(partition);
+    }
+
+    @Override
+    protected long pauseMillis() {
+        return pause.remainingMillis();
     }
 
     /**
@@ -111,18 +114,12 @@ final class CatalogWriter {
     CompletionStage<Long> hurry(String partition) {
         long waitMillis =
                 node.mayWriteToStore() ? millisUntilAge(partition, HURRIED_MILLIS) : HURRIED_MILLIS;
-        return waitMillis > 0
-                ? CompletableFuture.completedStage(waitMillis)
-                : update(partition).thenApply(done -> 0L);
+        return waitMillis > 0 ? after(waitMillis) : update(partition).thenApply(done -> 0L);
     }
 
     private Optional<TopicMetadata> ledHere(ClusterMetadata view, String partition) {
         return view.topic(partition)
-                .filter(
-                        topic ->
-                                !isStopped
-                                        && node.isResponsibleFor(topic)
-                                        && needsCatalog(view, topic));
+                .filter(topic -> node.isResponsibleFor(topic) && needsCatalog(view, topic));
     }
 
     private Optional<Confirmed> confirmedOf(TopicMetadata topic, long ageMillisMax) {
@@ -138,57 +135,33 @@ final class CatalogWriter {
         return known == null ? 0 : Math.max(0, known.millis() + ageMillis - node.monotonicMillis());
     }
 
-    private CompletionStage<?> takeNextTurn() {
-        if (pause.remainingMillis() > 0) {
-            ticker().requestAfter(pause.remainingMillis());
-            return CompletableFuture.completedStage(null);
-        }
-        String partition = isStopped ? null : turns.next().orElse(null);
-        if (partition == null) {
-            return CompletableFuture.completedStage(null);
-        }
-        rounds.request();
-        return CompletableFuture.completedStage(partition)
-                .thenCompose(this::takeTurn)
-                .exceptionally(failure -> failed(partition, failure))
-                .thenAccept(millis -> turns.after(partition, millis));
-    }
-
-    /** Returns the time until the partition's next turn. */
-    private CompletionStage<Long> takeTurn(String partition) {
+    @Override
+    protected CompletionStage<Long> takeTurn(String partition) {
         long waitMillis = millisUntilAge(partition, INTERVAL_MILLIS);
         if (waitMillis > 0) {
-            return CompletableFuture.completedStage(waitMillis);
+            return after(waitMillis);
         }
         ClusterMetadata view = node.view();
         TopicMetadata topic = ledHere(view, partition).orElse(null);
-        if (topic == null) {
-            confirmed.remove(partition);
-            return CompletableFuture.completedStage(PartitionTurns.NEVER);
-        }
-        if (!node.mayWriteToStore()) {
-            return CompletableFuture.completedStage(OWNER_POLL_MILLIS);
+        if (topic == null || !node.mayWriteToStore()) {
+            return after(OWNER_POLL_MILLIS);
         }
         if (confirmedOf(topic, RECHECK_MILLIS)
                 .filter(known -> known.epoch() == topic.epoch())
                 .filter(known -> known.stored().catalog().equals(PartitionCatalog.of(view, topic)))
                 .isPresent()) {
-            outcomes.succeeded(partition, partition);
-            return CompletableFuture.completedStage(RECHECK_MILLIS);
+            return after(RECHECK_MILLIS);
         }
-        return update(partition).thenApply(done -> INTERVAL_MILLIS);
+        return update(partition)
+                .thenApply(done -> INTERVAL_MILLIS)
+                .exceptionallyCompose(this::failed);
     }
 
-    private long failed(String partition, Throwable failure) {
+    private CompletionStage<Long> failed(Throwable failure) {
         if (!Refusals.from(failure).is(Reason.CHANGED)) {
             pause.failed();
         }
-        outcomes.failed(
-                partition,
-                partition,
-                () -> node.mayWriteToStore() && ledHere(node.view(), partition).isPresent(),
-                failure);
-        return HURRIED_MILLIS;
+        return CompletableFuture.failedStage(failure);
     }
 
     /** A turn and an offload share one update. */

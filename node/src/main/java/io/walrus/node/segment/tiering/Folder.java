@@ -17,18 +17,15 @@ import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.task.ClusterClock;
-import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.Stages;
-import io.walrus.node.task.Ticker;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -40,9 +37,9 @@ import java.util.stream.Collectors;
  * <p>A folded segment that is marked as missing is unfolded again. Readers wait for that, so every
  * node tries it.
  *
- * <p>Any thread may call; nothing blocks. Only the rounds use the state of the partitions.
+ * <p>Any thread may call; nothing blocks. Only the turns use the state of the partitions.
  */
-final class Folder {
+final class Folder extends JobRunner {
 
     private static final CompletionStage<Void> DONE = CompletableFuture.completedStage(null);
 
@@ -51,51 +48,41 @@ final class Folder {
 
     private static final long POLL_MILLIS_MIN = 1_000;
 
-    /** What this node remembers of a partition while that may have work. */
-    private final class Progress {
-        final RetryPause retries = new RetryPause(node);
-
-        /** When each generation that {@link #mayBeUnfolded} was first seen. */
-        final Map<Long, Long> seenMillis = new HashMap<>();
-    }
-
     private final TieringNode node;
     private final Uploads uploads;
     private final OldSegments old;
     private final ToLongFunction<StoredTopic> pausedMillis;
-    private final PartitionTurns turns;
     private final FutureDates futureDates;
-    private final SerialTask rounds = new SerialTask(this::takeNextTurn);
-    private final JobOutcomes outcomes;
-    private final Map<String, Progress> partitions = new HashMap<>();
-    private volatile boolean isStopped;
+
+    /** For each partition, when each generation that {@link #mayBeUnfolded} was first seen. */
+    private final Map<String, Map<Long, Long>> partitions = new HashMap<>();
 
     Folder(
             TieringNode node,
             Uploads uploads,
             OldSegments old,
             ToLongFunction<StoredTopic> pausedMillis) {
+        super(node.outcomesOf("folding or unfolding segments of", "a topic"), node::newBackoff);
         this.node = node;
         this.uploads = uploads;
         this.old = old;
         this.pausedMillis = pausedMillis;
-        this.turns = new PartitionTurns(node, rounds::request);
-        this.outcomes = new JobOutcomes(node, "folding or unfolding segments of", "a topic");
         this.futureDates = new FutureDates(node.store().clock());
     }
 
-    Ticker ticker() {
-        return turns.ticker();
+    @Override
+    protected boolean concerns(String partition) {
+        return node.withObjects(partition).filter(this::mayHaveWork).isPresent();
     }
 
-    void onChange(ClusterMetadata view, String partition) {
-        if (view.topic(partition).filter(this::mayHaveWork).isPresent()) {
-            turns.after(partition, 0);
-        }
+    @Override
+    protected void forget(String partition) {
+        partitions.remove(partition);
     }
 
-    void stop() {
-        isStopped = true;
+    @Override
+    public void monitor() {
+        futureDates.keepOnly(node.view());
     }
 
     private boolean mayHaveWork(TopicMetadata topic) {
@@ -104,51 +91,36 @@ final class Folder {
                         && !withCopy(topic.segments(), RemoteCopy::awaitsUnfolding).isEmpty());
     }
 
-    private CompletionStage<?> takeNextTurn() {
-        String name = isStopped ? null : turns.next().orElse(null);
-        if (name == null) {
-            futureDates.keepOnly(node.view());
-            return DONE;
-        }
-        rounds.request();
-        TopicMetadata topic = node.view().topic(name).filter(this::mayHaveWork).orElse(null);
-        if (topic == null) {
-            partitions.remove(name);
-            return DONE;
-        }
-        Progress progress = partitions.computeIfAbsent(name, first -> new Progress());
-        return DONE.thenCompose(start -> takeTurn(topic, progress))
-                .exceptionallyCompose(failure -> failed(topic, progress, failure))
-                .thenRun(() -> turns.after(name, millisUntilNextTurn(progress)));
-    }
-
     /** Segments age, pauses end and nodes go down without any change of the metadata. */
-    private long millisUntilNextTurn(Progress progress) {
-        long retryMillis = progress.retries.remainingMillis();
-        return retryMillis > 0 ? retryMillis : Math.max(POLL_MILLIS_MIN, old.smallAgeMillis());
+    @Override
+    protected CompletionStage<Long> takeTurn(String partition) {
+        return node.view()
+                .topic(partition)
+                .map(this::foldOrUnfold)
+                .orElse(DONE)
+                .thenApply(done -> Math.max(POLL_MILLIS_MIN, old.smallAgeMillis()));
     }
 
-    private CompletionStage<Void> takeTurn(TopicMetadata topic, Progress progress) {
+    private CompletionStage<Void> foldOrUnfold(TopicMetadata topic) {
+        Map<Long, Long> seenMillis =
+                partitions.computeIfAbsent(topic.name(), first -> new HashMap<>());
         Set<Long> generations =
                 topic.segments().stream()
                         .filter(Folder::mayBeUnfolded)
                         .map(SegmentMetadata::generation)
                         .collect(Collectors.toSet());
-        progress.seenMillis.keySet().retainAll(generations);
-        generations.forEach(one -> progress.seenMillis.putIfAbsent(one, node.monotonicMillis()));
-        if (progress.retries.remainingMillis() > 0
-                || topic.compaction().filter(CompactionState::isRunning).isPresent()) {
+        seenMillis.keySet().retainAll(generations);
+        generations.forEach(one -> seenMillis.putIfAbsent(one, node.monotonicMillis()));
+        if (topic.compaction().filter(CompactionState::isRunning).isPresent()) {
             return DONE;
         }
         List<SegmentMetadata> marked = withCopy(topic.segments(), RemoteCopy::awaitsUnfolding);
-        CompletionStage<Void> work = DONE;
         if (!marked.isEmpty()) {
-            work = unfold(topic, marked.get(0));
-        } else if (isResponsibleFor(topic)) {
-            work = oneByOne(runsOf(topic, progress), run -> fold(topic, run));
+            return unfold(topic, marked.get(0));
         }
-        return work.thenRun(progress.retries::succeeded)
-                .thenRun(() -> outcomes.succeeded(topic.name(), topic.name()));
+        return isResponsibleFor(topic)
+                ? Stages.inOrder(runsOf(topic, seenMillis), run -> fold(topic, run))
+                : DONE;
     }
 
     /** The leader would change with each rollover, and two nodes would then fold the same runs. */
@@ -160,7 +132,7 @@ final class Folder {
                         == node.self().nodeId();
     }
 
-    private List<List<SegmentMetadata>> runsOf(TopicMetadata topic, Progress progress) {
+    private List<List<SegmentMetadata>> runsOf(TopicMetadata topic, Map<Long, Long> seenMillis) {
         ClusterClock clock = node.store().clock();
         if (!clock.isConfirmed()) {
             return List.of();
@@ -176,7 +148,7 @@ final class Folder {
                 futureDates.corrected(topic, sizes),
                 segment ->
                         isFoldable(topic, segment)
-                                && !awaitsReaders(segment, progress)
+                                && !awaitsReaders(segment, seenMillis)
                                 && (segment.generation() > 0 || segment.number() < firstLacking),
                 clock.earliestMillis());
     }
@@ -189,10 +161,10 @@ final class Folder {
     }
 
     /** Folding before a reader has marked the bad piece would only lead to the next unfolding. */
-    private boolean awaitsReaders(SegmentMetadata segment, Progress progress) {
+    private boolean awaitsReaders(SegmentMetadata segment, Map<Long, Long> seenMillis) {
         long now = node.monotonicMillis();
         return mayBeUnfolded(segment)
-                && now - progress.seenMillis.getOrDefault(segment.generation(), now)
+                && now - seenMillis.getOrDefault(segment.generation(), now)
                         < UNFOLDED_AGE_FACTOR * old.smallAgeMillis();
     }
 
@@ -207,7 +179,7 @@ final class Folder {
             return DONE;
         }
         var manifests = new HashMap<Integer, Manifest>();
-        return oneByOne(
+        return Stages.inOrder(
                         withCopy(run, RemoteCopy::isManifest),
                         input ->
                                 manifestOf(topic, input)
@@ -218,7 +190,8 @@ final class Folder {
     /** Spares the store a manifest that would be refused, and lets a backup finish. */
     private boolean mayFold(TopicMetadata planned, List<SegmentMetadata> run) {
         StoredTopic partition = StoredTopic.of(planned);
-        return pausedMillis.applyAsLong(partition) == 0
+        return !isStopped()
+                && pausedMillis.applyAsLong(partition) == 0
                 && partition
                         .knownIn(node.view())
                         .filter(
@@ -278,28 +251,6 @@ final class Folder {
                             throw Reason.CHANGED.refusal(
                                     "the manifest " + key + " is missing or damaged");
                         });
-    }
-
-    private CompletionStage<Void> failed(
-            TopicMetadata topic, Progress progress, Throwable failure) {
-        String name = topic.name();
-        outcomes.failed(
-                name,
-                name,
-                () -> !isStopped && node.view().topic(name).filter(this::mayHaveWork).isPresent(),
-                failure);
-        progress.retries.failed();
-        return DONE;
-    }
-
-    private <T> CompletionStage<Void> oneByOne(
-            List<T> items, Function<T, CompletionStage<Void>> step) {
-        Iterator<T> next = items.iterator();
-        return Stages.repeat(
-                () ->
-                        !isStopped && next.hasNext()
-                                ? step.apply(next.next()).thenApply(done -> true)
-                                : CompletableFuture.completedStage(false));
     }
 
     private static List<SegmentMetadata> withCopy(

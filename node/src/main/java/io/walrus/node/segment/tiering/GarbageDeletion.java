@@ -4,20 +4,18 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.ViewChange;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.Stages;
-import io.walrus.node.task.Ticker;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * their keys forgotten. The first live node does this, and the others join in only if that one
  * makes no progress.
  *
- * <p>Any thread may call; nothing blocks. Only the rounds use the fields that are not thread-safe.
+ * <p>Any thread may call; nothing blocks. Only the turns use the fields that are not thread-safe.
  */
-public final class GarbageDeletion {
+public final class GarbageDeletion extends JobRunner {
 
     /** Readers with an older view may use an expired object for this long. */
     public static final long EXPIRED_MILLIS = 60_000;
@@ -46,10 +44,6 @@ public final class GarbageDeletion {
     private static final int BATCH_KEYS_MAX = 256;
 
     private final TieringNode node;
-    private final RetryPause pause;
-    private final Ticker ticker = new Ticker(this::tick);
-    private final SerialTask rounds = new SerialTask(this::deleteDue);
-    private final JobOutcomes outcomes;
 
     /** When each key may be deleted. The delay counts from when this node first saw it. */
     private final Map<String, Long> dueMillis = new HashMap<>();
@@ -64,56 +58,42 @@ public final class GarbageDeletion {
 
     private long progressMillis;
     private volatile @Nullable Tiering reported;
-    private volatile boolean isStopped;
 
     GarbageDeletion(TieringNode node) {
+        super(node.outcomesOf("deleting", "unused objects"), node::newBackoff);
         this.node = node;
-        this.pause = new RetryPause(node);
-        this.outcomes = new JobOutcomes(node, "deleting", "unused objects");
-    }
-
-    Ticker ticker() {
-        return ticker;
     }
 
     // The state is immutable, and comparing its contents would read all keys at every change.
     @SuppressWarnings("ReferenceEquality")
-    void onChange(Tiering tiering) {
-        if (tiering != reported && !tiering.garbage().isEmpty()) {
-            ticker.request();
+    @Override
+    public void onChange(ViewChange change) {
+        Tiering tiering = change.view().tiering().orElse(null);
+        if (tiering != null && tiering != reported && !tiering.garbage().isEmpty()) {
+            wake(ALL);
         }
         reported = tiering;
     }
 
-    void stop() {
-        isStopped = true;
+    @Override
+    protected boolean concerns(String all) {
+        return node.hasStore();
     }
 
-    private boolean tick() {
-        if (reported != null) {
-            rounds.request();
-        }
-        return false;
-    }
-
-    private CompletionStage<?> deleteDue() {
+    @Override
+    protected CompletionStage<Long> takeTurn(String all) {
         track(node.tiering());
-        if (!dueMillis.isEmpty()) {
-            ticker.requestAfter(POLL_MILLIS);
-        }
         List<String> keys = dueKeys();
         if (keys.isEmpty()) {
-            return CompletableFuture.completedStage(null);
+            return after(dueMillis.isEmpty() ? NEVER : POLL_MILLIS);
         }
         var deleted = new ArrayList<String>();
-        return Refusals.caughtUp(node.metadata())
-                .thenCompose(current -> oneByOne(keys, key -> delete(key, deleted)))
-                .handle(
-                        (done, failure) -> {
-                            record(failure);
-                            return deleted;
-                        })
-                .thenCompose(this::forget);
+        CompletionStage<Void> batch =
+                Refusals.caughtUp(node.metadata())
+                        .thenCompose(current -> Stages.inOrder(keys, key -> delete(key, deleted)));
+        return batch.handle((done, failure) -> deleted)
+                .thenCompose(this::forgetKeys)
+                .thenCombine(batch, (forgotten, done) -> deleted.isEmpty() ? POLL_MILLIS : 0);
     }
 
     private void track(Tiering tiering) {
@@ -158,12 +138,12 @@ public final class GarbageDeletion {
     }
 
     private boolean mayDelete() {
-        return !isStopped && node.store().remote().ownership().mayDelete();
+        return !isStopped() && node.store().remote().ownership().mayDelete();
     }
 
     private List<String> dueKeys() {
         long limitMillis = node.monotonicMillis() - (node.isFirstLive() ? 0 : TAKEOVER_MILLIS);
-        if (!mayDelete() || pause.remainingMillis() > 0 || progressMillis > limitMillis) {
+        if (!mayDelete() || progressMillis > limitMillis) {
             return List.of();
         }
         return dueMillis.entrySet().stream()
@@ -188,17 +168,19 @@ public final class GarbageDeletion {
         return outcomes.attempt(
                 key,
                 "",
-                () -> isWanted(key),
+                () -> stillNeedsDeletion(key),
                 () -> pieces.thenCompose(listed -> deleteWithPieces(key, listed, deleted)));
     }
 
     /** Any other node would not retry for minutes, so its failure would be outdated. */
-    private boolean isWanted(String key) {
+    @Override
+    protected boolean isWanted(String all) {
+        return mayDelete() && node.isFirstLive();
+    }
+
+    private boolean stillNeedsDeletion(String key) {
         Tiering tiering = node.tiering();
-        return mayDelete()
-                && node.isFirstLive()
-                && tiering.garbage().containsKey(key)
-                && tiering.owns(key);
+        return isWanted(ALL) && tiering.garbage().containsKey(key) && tiering.owns(key);
     }
 
     /** The manifest goes last, so that a retry need not search for its pieces. */
@@ -206,41 +188,24 @@ public final class GarbageDeletion {
             String key, List<String> pieces, List<String> deleted) {
         Tiering tiering = node.tiering();
         CompletionStage<Void> owned =
-                oneByOne(pieces.stream().filter(tiering::owns).toList(), node::delete);
+                Stages.inOrder(pieces.stream().filter(tiering::owns).toList(), this::deleteObject);
         Optional<String> foreign =
                 pieces.stream().filter(piece -> !tiering.owns(piece)).findFirst();
         return foreign.isPresent()
                 ? owned.thenRun(() -> foreignPieces.put(key, foreign.get()))
-                : owned.thenCompose(done -> node.delete(key)).thenRun(() -> deleted.add(key));
+                : owned.thenCompose(done -> deleteObject(key)).thenRun(() -> deleted.add(key));
     }
 
-    private CompletionStage<Void> forget(List<String> deleted) {
+    private CompletionStage<Void> forgetKeys(List<String> deleted) {
         return deleted.isEmpty()
                 ? CompletableFuture.completedStage(null)
                 : node.apply(new TieringCommand.ForgetObjects(deleted))
-                        .thenRun(() -> deleted.forEach(dueMillis::remove))
-                        .thenRun(rounds::request);
+                        .thenRun(() -> deleted.forEach(dueMillis::remove));
     }
 
-    private void record(@Nullable Throwable failure) {
-        if (failure == null) {
-            pause.succeeded();
-        } else if (!isStopped) {
-            pause.failed();
-        }
-    }
-
-    private CompletionStage<Void> oneByOne(
-            List<String> keys, Function<String, CompletionStage<Void>> step) {
-        Iterator<String> next = keys.iterator();
-        return Stages.repeat(
-                () -> {
-                    if (isStopped) {
-                        throw Reason.CHANGED.refusal("the node is stopping");
-                    }
-                    return next.hasNext()
-                            ? step.apply(next.next()).thenApply(done -> true)
-                            : CompletableFuture.completedStage(false);
-                });
+    private CompletionStage<Void> deleteObject(String key) {
+        return isStopped()
+                ? CompletableFuture.failedStage(Reason.CHANGED.refusal("the node is stopping"))
+                : node.delete(key);
     }
 }

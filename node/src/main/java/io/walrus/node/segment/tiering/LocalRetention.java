@@ -13,9 +13,9 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.retention.FutureDates;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.node.task.Backoff;
 import io.walrus.node.task.ClusterClock;
-import io.walrus.node.task.SerialTask;
-import io.walrus.node.task.Ticker;
+import io.walrus.node.task.JobRunner;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +31,7 @@ import java.util.concurrent.CompletionStage;
  * <p>As in Kafka, -1 sets no limit, and -2 stands for the topic's whole retention. That removes a
  * segment altogether, so neither value offloads anything. Any thread may call; nothing blocks.
  */
-final class LocalRetention {
+final class LocalRetention extends JobRunner {
 
     private static final System.Logger LOG = System.getLogger(LocalRetention.class.getName());
 
@@ -48,37 +48,45 @@ final class LocalRetention {
     private final Transfers transfers;
     private final WitnessLinks witnesses;
     private final CatalogWriter catalogs;
-    private final PartitionTurns turns;
-    private final RetryPause pause;
+    private final Backoff pause;
     private final FutureDates futureDates;
-    private final SerialTask rounds = new SerialTask(this::offloadNext);
-    private final JobOutcomes outcomes;
 
     LocalRetention(
             TieringNode node, Transfers transfers, WitnessLinks witnesses, CatalogWriter catalogs) {
+        super(node.outcomesOf("offloading a segment of", "a topic"), node::newBackoff);
         this.node = node;
         this.transfers = transfers;
         this.catalogs = catalogs;
         this.witnesses = witnesses;
-        this.turns = new PartitionTurns(node, rounds::request);
-        this.pause = new RetryPause(node);
-        this.outcomes = new JobOutcomes(node, "offloading a segment of", "a topic");
+        this.pause = node.newBackoff();
         this.futureDates = new FutureDates(node.store().clock());
     }
 
-    Ticker ticker() {
-        return turns.ticker();
+    @Override
+    protected boolean concerns(String partition) {
+        return node.hasStore() && planFor(node.view(), partition).waitMillis() != NEVER;
     }
 
-    void onChange(ClusterMetadata view, String partition) {
-        turns.after(partition, planFor(view, partition).waitMillis());
+    @Override
+    protected boolean isWanted(String partition) {
+        return planFor(node.view(), partition).due().isPresent();
+    }
+
+    @Override
+    protected long pauseMillis() {
+        return pause.remainingMillis();
+    }
+
+    @Override
+    public void monitor() {
+        futureDates.keepOnly(node.view());
     }
 
     private Plan planFor(ClusterMetadata view, String partition) {
         return view.topic(partition)
                 .filter(node::isResponsibleFor)
                 .map(topic -> planForUnheld(view, topic).orElseGet(() -> planFor(topic)))
-                .orElse(Plan.waiting(PartitionTurns.NEVER));
+                .orElse(Plan.waiting(NEVER));
     }
 
     private Plan planFor(TopicMetadata topic) {
@@ -87,7 +95,7 @@ final class LocalRetention {
         long bytesMax =
                 TopicSettings.number(topic.settings(), TopicSettings.LOCAL_RETENTION_BYTES, -2);
         if (!topic.isTiered() || (millisMax < 0 && bytesMax < 0)) {
-            return Plan.waiting(PartitionTurns.NEVER);
+            return Plan.waiting(NEVER);
         }
         List<SegmentMetadata> local =
                 topic.segments().stream()
@@ -95,7 +103,7 @@ final class LocalRetention {
                         .dropWhile(row -> !row.isUploaded())
                         .toList();
         if (local.isEmpty()) {
-            return Plan.waiting(PartitionTurns.NEVER);
+            return Plan.waiting(NEVER);
         }
         // In an idle topic, no newer entries would ever push out an oversized segment.
         boolean exceedsBytes =
@@ -133,7 +141,7 @@ final class LocalRetention {
 
     private long millisUntilAge(TopicMetadata topic, SegmentMetadata row, long millisMax) {
         if (millisMax < 0) {
-            return PartitionTurns.NEVER;
+            return NEVER;
         }
         ClusterClock clock = node.store().clock();
         if (!clock.isConfirmed()) {
@@ -149,32 +157,26 @@ final class LocalRetention {
         return Math.max(0, millisMax - Math.max(0, clock.earliestMillis() - size.newestMillis()));
     }
 
-    private CompletionStage<?> offloadNext() {
-        if (transfers.isStopped() || pause.remainingMillis() > 0) {
-            ticker().requestAfter(pause.remainingMillis());
-            return CompletableFuture.completedStage(null);
-        }
-        String partition = turns.next().orElse(null);
-        if (partition == null) {
-            futureDates.keepOnly(node.view());
-            return CompletableFuture.completedStage(null);
-        }
-        rounds.request();
-        return outcomes.attempt(partition, () -> isWanted(partition), () -> takeTurn(partition))
-                .exceptionally(failure -> failed())
-                .thenAccept(millis -> turns.after(partition, millis));
+    @Override
+    protected CompletionStage<Long> takeTurn(String partition) {
+        return offloadIfDue(partition)
+                .whenComplete(
+                        (millis, failure) -> {
+                            if (failure != null) {
+                                pause.failed();
+                            }
+                        });
     }
 
-    /** Returns the time until the partition's next turn. */
-    private CompletionStage<Long> takeTurn(String partition) {
+    private CompletionStage<Long> offloadIfDue(String partition) {
         ClusterMetadata view = node.view();
         Plan plan = planFor(view, partition);
         if (plan.due().isEmpty()) {
-            return CompletableFuture.completedStage(plan.waitMillis());
+            return after(plan.waitMillis());
         }
         SegmentMetadata row = plan.due().get();
         if (!node.mayWriteToStore()) {
-            return CompletableFuture.completedStage(RETRY_MILLIS);
+            return after(RETRY_MILLIS);
         }
         if (!row.holders(view).isEmpty() && !isInCheckpoint(partition, row)) {
             return node.checkpoint()
@@ -247,7 +249,7 @@ final class LocalRetention {
                 .due()
                 .flatMap(SegmentMetadata::remote)
                 .equals(row.remote())) {
-            return CompletableFuture.completedStage(0L);
+            return after(0L);
         }
         var id = new SegmentId(partition, row.number());
         String key = row.remote().orElseThrow().key();
@@ -265,14 +267,5 @@ final class LocalRetention {
         return node.metadata()
                 .propose(command)
                 .thenApply(outcome -> outcome.isApplied() ? 0 : RETRY_MILLIS);
-    }
-
-    private boolean isWanted(String partition) {
-        return !transfers.isStopped() && planFor(node.view(), partition).due().isPresent();
-    }
-
-    private long failed() {
-        pause.failed();
-        return RETRY_MILLIS;
     }
 }

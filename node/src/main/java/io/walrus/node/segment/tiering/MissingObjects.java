@@ -1,15 +1,13 @@
 package io.walrus.node.segment.tiering;
 
-import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FoldCommand;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.node.storage.packed.ObjectSalvage;
-import io.walrus.node.task.Retry;
-import io.walrus.node.task.SerialTask;
-import io.walrus.node.task.Ticker;
+import io.walrus.node.task.Backoff;
+import io.walrus.node.task.JobRunner;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -23,89 +21,69 @@ import java.util.concurrent.CompletionStage;
  * damage, and records when a manifest or such a segment is bad as a whole, which lets an operator
  * give it up. A partition's leader does this, one object at a time.
  *
- * <p>Any thread may call; nothing blocks. Only the rounds use {@link #checks}.
+ * <p>Any thread may call; nothing blocks. Only the turns use {@link #checks}.
  */
-final class MissingObjects {
+final class MissingObjects extends JobRunner {
     private static final System.Logger LOG = System.getLogger(MissingObjects.class.getName());
     private static final long PAUSE_MILLIS_MIN = 1_000;
 
     /** Each check of a damaged object reads all of it. */
     private static final long PAUSE_MILLIS_MAX = 600_000;
 
-    private record Check(
-            SegmentMetadata row,
-            int featureLevel,
-            long dueMillis,
-            long pauseMillis,
-            long damagedEnd) {}
+    private record Check(SegmentMetadata row, int featureLevel, Backoff pause, long damagedEnd) {}
 
     private final TieringNode node;
     private final Transfers transfers;
-    private final PartitionTurns turns;
-    private final Retry retry;
-    private final SerialTask rounds = new SerialTask(this::checkNext);
 
     /** By partition and key. */
     private final Map<String, Map<String, Check>> checks = new HashMap<>();
 
     MissingObjects(TieringNode node, Transfers transfers) {
+        super(node.outcomesOf("checking the missing objects of", "a topic"), node::newBackoff);
         this.node = node;
         this.transfers = transfers;
-        this.turns = new PartitionTurns(node, rounds::request);
-        this.retry = new Retry(node.scheduler(), PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX);
     }
 
-    Ticker ticker() {
-        return turns.ticker();
+    @Override
+    protected boolean concerns(String partition) {
+        return !missingIn(partition).isEmpty();
     }
 
-    void onChange(ClusterMetadata view, String partition) {
-        if (!missingIn(view, partition).isEmpty()) {
-            turns.after(partition, 0);
-        }
+    @Override
+    protected void forget(String partition) {
+        checks.remove(partition);
     }
 
-    private List<SegmentMetadata> missingIn(ClusterMetadata view, String partition) {
-        return view.topic(partition).filter(node::isResponsibleFor).stream()
+    private List<SegmentMetadata> missingIn(String partition) {
+        return node.withObjects(partition).filter(node::isResponsibleFor).stream()
                 .flatMap(topic -> topic.segments().stream())
                 .filter(row -> row.remote().isPresent() && !row.isUploaded())
                 .toList();
     }
 
-    private CompletionStage<?> checkNext() {
-        String partition = transfers.isStopped() ? null : turns.next().orElse(null);
-        if (partition == null) {
-            return CompletableFuture.completedStage(null);
-        }
-        rounds.request();
+    @Override
+    protected CompletionStage<Long> takeTurn(String partition) {
         Map<String, Check> pending = refresh(partition);
         Check first =
                 pending.values().stream()
-                        .min(Comparator.comparingLong(Check::dueMillis))
+                        .min(Comparator.comparingLong(one -> one.pause().endMillis()))
                         .orElse(null);
-        long now = node.monotonicMillis();
-        if (first == null || first.dueMillis() > now) {
-            turns.after(partition, first == null ? PartitionTurns.NEVER : first.dueMillis() - now);
-            return CompletableFuture.completedStage(null);
+        if (first == null || first.pause().remainingMillis() > 0) {
+            return after(first == null ? NEVER : first.pause().remainingMillis());
         }
         SegmentMetadata row = first.row();
         // An outage decides nothing, and health already reports it.
         return check(new SegmentId(partition, row.number()), row)
-                .whenComplete(
-                        (damagedEnd, failure) -> {
-                            long end = failure == null ? damagedEnd : ObjectSalvage.UNREADABLE;
-                            pending.put(row.remote().orElseThrow().key(), postponed(first, end));
-                            turns.after(partition, 0);
+                .exceptionally(outage -> ObjectSalvage.UNREADABLE)
+                .thenApply(
+                        damagedEnd -> {
+                            first.pause().failed();
+                            pending.put(
+                                    row.remote().orElseThrow().key(),
+                                    new Check(
+                                            row, first.featureLevel(), first.pause(), damagedEnd));
+                            return 0L;
                         });
-    }
-
-    private Check postponed(Check check, long damagedEnd) {
-        return new Check(
-                check.row(),
-                check.featureLevel(),
-                node.monotonicMillis() + check.pauseMillis(),
-                retry.after(check.pauseMillis()),
-                damagedEnd);
     }
 
     /** A segment is due at once after a change, an upgrade, or a trim past its damage. */
@@ -113,9 +91,10 @@ final class MissingObjects {
         Map<String, Check> known = checks.getOrDefault(partition, Map.of());
         var pending = new HashMap<String, Check>();
         int level = node.view().featureLevel();
-        for (SegmentMetadata row : missingIn(node.view(), partition)) {
+        for (SegmentMetadata row : missingIn(partition)) {
             String key = row.remote().orElseThrow().key();
             Check check = known.get(key);
+            var pause = new Backoff(node.store().clock(), PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX);
             pending.put(
                     key,
                     check != null
@@ -123,14 +102,9 @@ final class MissingObjects {
                                     && check.featureLevel() == level
                                     && node.trimmedOffsets(partition, row, 0) < check.damagedEnd()
                             ? check
-                            : new Check(
-                                    row,
-                                    level,
-                                    node.monotonicMillis(),
-                                    PAUSE_MILLIS_MIN,
-                                    ObjectSalvage.UNREADABLE));
+                            : new Check(row, level, pause, ObjectSalvage.UNREADABLE));
         }
-        checks.compute(partition, (same, old) -> pending.isEmpty() ? null : pending);
+        checks.put(partition, pending);
         return pending;
     }
 
@@ -142,29 +116,27 @@ final class MissingObjects {
                     .thenCompose(found -> record(id, copy, found.isPresent()))
                     .thenApply(done -> ObjectSalvage.UNREADABLE);
         }
-        return transfers
-                .damagedEnd(row, copy, row.count().orElseThrow(), true)
-                .thenCompose(end -> afterReading(id, row, end));
+        return transfers.examine(row).thenCompose(found -> afterReading(id, row, found));
     }
 
-    private CompletionStage<Long> afterReading(SegmentId id, SegmentMetadata row, long damagedEnd) {
+    private CompletionStage<Long> afterReading(
+            SegmentId id, SegmentMetadata row, ObjectSalvage.Findings found) {
+        long damagedEnd = found.damagedEnd();
         RemoteCopy copy = row.remote().orElseThrow();
         if (damagedEnd == ObjectSalvage.UNREADABLE) {
             return confirmLoss(id, row).thenApply(done -> damagedEnd);
         }
         if (damagedEnd > node.trimmedOffsets(id.topic(), row, 0)) {
-            return divide(id, row).thenApply(done -> damagedEnd);
+            return divide(id, row, found.slices()).thenApply(done -> damagedEnd);
         }
         // The records and times of a damaged slice were estimates, so they are measured now.
-        return (copy.isSlice() && damagedEnd == 0 ? divide(id, row) : record(id, copy, true))
+        return (copy.isSlice() && damagedEnd == 0
+                        ? divide(id, row, found.slices())
+                        : record(id, copy, true))
                 .thenApply(done -> ObjectSalvage.UNREADABLE);
     }
 
-    private CompletionStage<Void> divide(SegmentId id, SegmentMetadata row) {
-        return transfers.slicesOf(row).thenCompose(slices -> replace(id, row, slices));
-    }
-
-    private CompletionStage<Void> replace(
+    private CompletionStage<Void> divide(
             SegmentId id, SegmentMetadata row, List<FoldCommand.Output> slices) {
         RemoteCopy copy = row.remote().orElseThrow();
         if (slices.stream().allMatch(slice -> slice.copy().isMissing())) {

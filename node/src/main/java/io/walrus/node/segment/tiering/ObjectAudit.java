@@ -8,7 +8,7 @@ import io.walrus.metadata.TieringCommand;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.tiering.ObjectPass.Target;
 import io.walrus.node.storage.remote.Manifest;
-import io.walrus.node.task.Throttle;
+import io.walrus.node.task.Pace;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -26,11 +26,9 @@ final class ObjectAudit {
     /** What a request costs, however little it transfers. */
     private static final long REQUEST_BYTES = 256 << 10;
 
-    private static final int IDLE_SPEEDUP = 8;
-
     private final TieringNode node;
     private final Transfers transfers;
-    private final Throttle throttle;
+    private final Pace pace;
     private Optional<String> listedPrefix = Optional.empty();
     private Set<ObjectStore.Item> listed = Set.of();
     private String manifestKey = "";
@@ -39,7 +37,7 @@ final class ObjectAudit {
     ObjectAudit(TieringNode node, Transfers transfers, long bytesPerSecond) {
         this.node = node;
         this.transfers = transfers;
-        this.throttle = new Throttle(node.scheduler(), bytesPerSecond);
+        this.pace = new Pace(Pace.Kind.SCRUB, bytesPerSecond, node.load());
     }
 
     /** Takes one step at the target, and returns the pass after it. Fails during an outage. */
@@ -170,7 +168,7 @@ final class ObjectAudit {
     }
 
     private <T> CompletionStage<T> paced(long bytes, CompletionStage<T> request) {
-        long cost = Math.max(REQUEST_BYTES, bytes) / (node.load().isIdle() ? IDLE_SPEEDUP : 1);
-        return request.thenCompose(result -> throttle.after(cost).thenApply(over -> result));
+        long cost = Math.max(REQUEST_BYTES, bytes);
+        return request.thenCompose(result -> pace.after(cost).thenApply(over -> result));
     }
 }

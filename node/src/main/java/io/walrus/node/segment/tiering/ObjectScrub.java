@@ -4,8 +4,10 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.tiering.ObjectPass.Target;
 import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.task.Backoff;
 import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.Failures;
+import io.walrus.node.task.JobOutcomes;
 import io.walrus.node.task.SerialTask;
 import io.walrus.report.ScrubReport;
 import java.util.Optional;
@@ -35,7 +37,7 @@ public final class ObjectScrub {
     private final Transfers transfers;
     private final ObjectAudit audit;
     private final long sampleBytes;
-    private final RetryPause pause;
+    private final Backoff pause;
     private final JobOutcomes outcomes;
     private final SerialTask steps = new SerialTask(this::nextStep);
     private final AtomicLong bytes = new AtomicLong();
@@ -53,8 +55,8 @@ public final class ObjectScrub {
         this.transfers = new Transfers(node);
         this.audit = new ObjectAudit(node, transfers, bytesPerSecond);
         this.sampleBytes = (long) (SAMPLE_SECONDS * (double) bytesPerSecond);
-        this.pause = new RetryPause(node);
-        this.outcomes = new JobOutcomes(node, "scrubbing", SUBJECT);
+        this.pause = node.newBackoff();
+        this.outcomes = node.outcomesOf("scrubbing", SUBJECT);
     }
 
     /** Takes the pass that was saved before a restart. Call it before any other method. */
@@ -182,15 +184,14 @@ public final class ObjectScrub {
 
     /** Until an attempt succeeds, each further object gets only one. */
     private CompletionStage<Void> skip(ObjectPass pass, Target target, Throwable failure) {
-        String cause = target + ": " + RemoteStore.describe(Failures.causeOf(failure));
+        String cause = target + ": " + Failures.describe(failure);
         latest = Optional.of(audit.after(pass.skipped(cause), target));
         pause.succeeded();
         return backOff();
     }
 
     private CompletionStage<Void> backOff() {
-        pause.failed();
-        return node.scheduler().delay(pause.remainingMillis());
+        return node.scheduler().delay(pause.failed());
     }
 
     private CompletionStage<Void> finish(ObjectPass pass) {

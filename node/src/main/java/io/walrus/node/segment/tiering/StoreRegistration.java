@@ -106,7 +106,7 @@ public final class StoreRegistration implements MaintainedPart {
         OutOfMemory.check(failure);
         throw Reason.STORE_UNAVAILABLE.refusal(
                 "the cluster keeps its name, because this node cannot use the object store: "
-                        + RemoteStore.describe(Failures.causeOf(failure)));
+                        + Failures.describe(failure));
     }
 
     @Override

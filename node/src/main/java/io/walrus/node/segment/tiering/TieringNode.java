@@ -10,11 +10,13 @@ import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.segment.replica.AppendLoad;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.storage.remote.RemoteStore.Lane;
+import io.walrus.node.task.AppendLoad;
+import io.walrus.node.task.Backoff;
+import io.walrus.node.task.JobOutcomes;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
 import java.util.Optional;
@@ -52,6 +54,24 @@ public record TieringNode(
     /** Returns how many offsets of a segment, from {@code start} on, were trimmed. */
     long trimmedOffsets(String partition, SegmentMetadata row, long start) {
         return view().topic(partition).map(topic -> topic.trimmedOffsets(row, start)).orElse(0L);
+    }
+
+    /** Without a store, only a restored partition can have objects, which are attached. */
+    Optional<TopicMetadata> withObjects(String partition) {
+        return view().topic(partition)
+                .filter(topic -> hasStore() || topic.firstSegment().isFromBackup());
+    }
+
+    boolean hasStore() {
+        return view().tiering().isPresent();
+    }
+
+    Backoff newBackoff() {
+        return new Backoff(store.clock(), 1_000, 16_000);
+    }
+
+    JobOutcomes outcomesOf(String action, String anySubject) {
+        return new JobOutcomes(store.remote().failingWork(), store.clock(), action, anySubject);
     }
 
     long monotonicMillis() {

@@ -4,24 +4,23 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.metadata.FoldCommand;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Reason;
-import io.walrus.node.segment.replica.AppendLoad;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.SealedProducers;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.ObjectCheck;
 import io.walrus.node.storage.packed.ObjectEncoder;
 import io.walrus.node.storage.packed.ObjectSalvage;
+import io.walrus.node.storage.packed.ObjectSalvage.Findings;
 import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.task.Pace;
 import io.walrus.node.task.Stages;
-import io.walrus.node.task.Throttle;
 import io.walrus.node.task.TimeSlice;
 import java.io.IOException;
 import java.util.List;
@@ -38,7 +37,6 @@ import org.jspecify.annotations.Nullable;
 final class Transfers {
 
     private static final long BYTES_PER_SECOND = 32 << 20;
-    private static final int IDLE_SPEEDUP = 16;
 
     /** Verifying needs neither the disk nor a codec. */
     private static final int VERIFY_SPEEDUP = 4;
@@ -48,13 +46,13 @@ final class Transfers {
 
     private final TieringNode node;
     private final SegmentStore store;
-    private final Throttle throttle;
+    private final Pace pace;
     private volatile boolean isStopped;
 
     Transfers(TieringNode node) {
         this.node = node;
         this.store = node.store();
-        this.throttle = new Throttle(node.scheduler(), BYTES_PER_SECOND);
+        this.pace = new Pace(Pace.Kind.TRANSFER, BYTES_PER_SECOND, node.load());
     }
 
     /**
@@ -97,10 +95,14 @@ final class Transfers {
     }
 
     /** A segment with replicas is uploaded again, and older nodes would mark any damage again. */
+    private boolean maySalvage(SegmentMetadata row) {
+        return row.isOffloaded()
+                && row.generation() > 0
+                && node.view().featureLevel() >= FeatureLevel.OWNERSHIP;
+    }
+
     private CompletionStage<Long> salvage(SegmentMetadata row, RemoteCopy object, long count) {
-        if (!row.isOffloaded()
-                || row.generation() == 0
-                || node.view().featureLevel() < FeatureLevel.OWNERSHIP) {
+        if (!maySalvage(row)) {
             return CompletableFuture.completedStage(ObjectSalvage.UNREADABLE);
         }
         return node.readOr(
@@ -108,12 +110,26 @@ final class Transfers {
                 objects -> salvageOf(objects, object, count).damagedEnd());
     }
 
-    /** As {@link ObjectSalvage#slicesOf}. Fails during an outage. */
-    CompletionStage<List<FoldCommand.Output>> slicesOf(SegmentMetadata row) {
+    /**
+     * Like {@link #damagedEnd}, for an object that is probably damaged, which it reads only once.
+     */
+    CompletionStage<Findings> examine(SegmentMetadata row) {
         RemoteCopy copy = row.remote().orElseThrow();
-        return node.readOr(
-                List.of(),
-                objects -> salvageOf(objects, copy, row.count().orElseThrow()).slicesOf(row));
+        long count = row.count().orElseThrow();
+        CompletionStage<Findings> salvaged =
+                maySalvage(row)
+                        ? node.readOr(
+                                Findings.NOTHING,
+                                objects -> salvageOf(objects, copy, count).examine(row))
+                        : CompletableFuture.completedStage(Findings.NOTHING);
+        return salvaged.thenCompose(
+                found -> {
+                    if (copy.isSlice() || !found.equals(Findings.NOTHING)) {
+                        return salvaged;
+                    }
+                    return isIntact(copy, count, true)
+                            .thenApply(isIntact -> isIntact ? new Findings(0, List.of()) : found);
+                });
     }
 
     private ObjectSalvage salvageOf(ObjectStore objects, RemoteCopy copy, long count) {
@@ -143,7 +159,7 @@ final class Transfers {
                 };
         RemoteStore.Call<Integer> read =
                 objects -> objects.read(key, check.position(), check.length(), receiver);
-        return pauseFor(check.length() / VERIFY_SPEEDUP)
+        return pace.after(check.length() / VERIFY_SPEEDUP)
                 .thenCompose(over -> node.readOr(0, read))
                 .thenApply(check::endRange);
     }
@@ -187,7 +203,7 @@ final class Transfers {
                 return node.call(this::send);
             }
             return onWorker(segment, encoder.nextOffset(), this::encode)
-                    .thenCompose(Transfers.this::pauseFor)
+                    .thenCompose(pace::after)
                     .thenApply(over -> true);
         }
 
@@ -253,15 +269,6 @@ final class Transfers {
     /** Damage that the read finds is repaired, and meanwhile another holder uploads the segment. */
     private <T> CompletionStage<T> onWorker(StoredSegment segment, long offset, Supplier<T> read) {
         return store.onWorker(() -> store.replicas().read(segment, offset, read));
-    }
-
-    private CompletionStage<Void> pauseFor(long bytes) {
-        AppendLoad load = node.load();
-        return throttle.after(
-                load.isIdle()
-                        ? bytes / IDLE_SPEEDUP
-                        : load.costToStayAhead(
-                                load.costOf(bytes, BYTES_PER_SECOND), BYTES_PER_SECOND));
     }
 
     private void requireRunning() {

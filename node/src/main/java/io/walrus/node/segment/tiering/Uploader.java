@@ -7,11 +7,11 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.task.Backoff;
+import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.Reservation;
-import io.walrus.node.task.SerialTask;
 import io.walrus.node.task.Stages;
-import io.walrus.node.task.Ticker;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * its oldest segment. The holders of a segment have an order, and each gives those before it some
  * time to begin. If two begin together, the metadata refuses one.
  *
- * <p>Any thread may call; nothing blocks. Only the rounds use {@link #waiting} and {@link #chosen}.
+ * <p>Any thread may call; nothing blocks. Only the turns use {@link #waiting}.
  */
-final class Uploader {
+final class Uploader extends JobRunner {
 
     private static final int RUNNING_MAX = 4;
 
@@ -51,40 +52,39 @@ final class Uploader {
     private static final long BUSY_PACKING_MILLIS = 60_000;
     private static final long PACKING_BYTES_MIN = 4 << 20;
 
-    private record Candidate(StoredSegment segment, long sinceMillis, RetryPause pause) {}
+    private static final long MARKER_POLL_MILLIS = 500;
+
+    private record Candidate(StoredSegment segment, long sinceMillis, Backoff pause) {}
 
     private final TieringNode node;
     private final SegmentStore store;
     private final Uploads uploads;
     private final Transfers transfers;
-    private final PartitionTurns turns;
-    private final SerialTask rounds = new SerialTask(this::startDue);
-    private final JobOutcomes outcomes;
     private final Map<String, Map<StoredSegment, Candidate>> waiting = new HashMap<>();
 
     /** The running uploads, each with the memory for its buffers. */
     private final Map<StoredSegment, Reservation> running = new ConcurrentHashMap<>();
 
-    /** A partition that keeps its turn until this node may write and has memory. */
-    private Optional<String> chosen = Optional.empty();
+    /** Completes when the next upload has ended. */
+    private final AtomicReference<CompletableFuture<Void>> nextEnd =
+            new AtomicReference<>(new CompletableFuture<>());
 
     Uploader(TieringNode node, Uploads uploads, Transfers transfers) {
+        super(node.outcomesOf("uploading", "a sealed segment"), node::newBackoff);
         this.node = node;
         this.store = node.store();
         this.uploads = uploads;
         this.transfers = transfers;
-        this.outcomes = new JobOutcomes(node, "uploading", "a sealed segment");
-        this.turns = new PartitionTurns(node, rounds::request);
     }
 
-    Ticker ticker() {
-        return turns.ticker();
+    @Override
+    protected boolean concerns(String partition) {
+        return node.hasStore() && !pendingIn(node.view(), partition).isEmpty();
     }
 
-    void onChange(ClusterMetadata view, String partition) {
-        if (!pendingIn(view, partition).isEmpty()) {
-            turns.after(partition, 0);
-        }
+    @Override
+    protected void forget(String partition) {
+        waiting.remove(partition);
     }
 
     private List<StoredSegment> pendingIn(ClusterMetadata view, String partition) {
@@ -111,29 +111,19 @@ final class Uploader {
                 && store.replicas().count(segment) >= row.count().orElseThrow();
     }
 
-    /** The end of each upload requests another round. */
-    private CompletionStage<?> startDue() {
-        RetryPause pause = uploads.pause();
-        while (!transfers.isStopped() && running.size() < (pause.isFailing() ? 1 : RUNNING_MAX)) {
-            if (pause.remainingMillis() > 0) {
-                ticker().requestAfter(pause.remainingMillis());
-                break;
-            }
-            chosen = chosen.or(turns::next);
-            if (chosen.isPresent() && !uploads.mayWrite(node.view())) {
-                ticker().request();
-                break;
-            }
-            if (chosen.isEmpty() || !takeTurn(chosen.get())) {
-                break;
-            }
-            chosen = Optional.empty();
+    /** The end of each upload starts another round. */
+    @Override
+    protected long pauseMillis() {
+        Backoff pause = uploads.pause();
+        if (running.size() >= (pause.isFailing() ? 1 : RUNNING_MAX)) {
+            return NEVER;
         }
-        return CompletableFuture.completedStage(null);
+        return uploads.mayWrite(node.view()) ? pause.remainingMillis() : MARKER_POLL_MILLIS;
     }
 
-    /** Returns false if the partition's upload has to wait for memory. */
-    private boolean takeTurn(String partition) {
+    /** Starts an upload. A partition that has to wait for memory keeps its turn. */
+    @Override
+    protected CompletionStage<Long> takeTurn(String partition) {
         ClusterMetadata view = node.view();
         Map<StoredSegment, Candidate> known = waiting.getOrDefault(partition, Map.of());
         var candidates = new LinkedHashMap<StoredSegment, Candidate>();
@@ -142,16 +132,12 @@ final class Uploader {
                     segment,
                     known.getOrDefault(
                             segment,
-                            new Candidate(segment, node.monotonicMillis(), new RetryPause(node))));
-        }
-        if (candidates.isEmpty()) {
-            waiting.remove(partition);
-            return true;
+                            new Candidate(segment, node.monotonicMillis(), node.newBackoff())));
         }
         waiting.put(partition, candidates);
         // After a failure the segments take turns too, so that one cannot block the later ones.
         boolean isFailing = uploads.pause().isFailing();
-        Optional<Candidate> due =
+        Optional<Candidate> first =
                 candidates.values().stream()
                         .filter(one -> isDue(view, one))
                         .min(
@@ -159,8 +145,14 @@ final class Uploader {
                                                 (Candidate one) ->
                                                         isFailing ? one.pause().endMillis() : 0)
                                         .thenComparingInt(one -> one.segment().number()));
-        turns.after(partition, due.isPresent() ? 0 : POLL_MILLIS);
-        return due.isEmpty() || tryStart(view.topic(partition).orElseThrow(), due.get());
+        if (first.isEmpty()) {
+            return after(POLL_MILLIS);
+        }
+        CompletionStage<Void> freed = nextEnd.get();
+        return tryStart(view.topic(partition).orElseThrow(), first.get())
+                ? after(0)
+                : freed.thenCompose(
+                        ended -> isStopped() || pauseMillis() > 0 ? after(0) : takeTurn(partition));
     }
 
     private boolean isDue(ClusterMetadata view, Candidate candidate) {
@@ -239,15 +231,15 @@ final class Uploader {
             candidate.pause().failed();
         }
         if (failure != null) {
-            outcomes.failed(segment.toString(), partition, () -> isWanted(segment), failure);
+            outcomes.failed(segment.toString(), partition, () -> needsUpload(segment), failure);
         }
         running.remove(segment);
-        turns.after(partition, 0);
-        rounds.request();
+        wake(partition);
+        nextEnd.getAndSet(new CompletableFuture<>()).complete(null);
+        startRound();
     }
 
-    private boolean isWanted(StoredSegment segment) {
-        return !transfers.isStopped()
-                && pendingIn(node.view(), segment.topic().name()).contains(segment);
+    private boolean needsUpload(StoredSegment segment) {
+        return !isStopped() && pendingIn(node.view(), segment.topic().name()).contains(segment);
     }
 }

@@ -6,13 +6,14 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.remote.ObjectKey;
-import io.walrus.node.task.SerialTask;
-import io.walrus.node.task.Ticker;
+import io.walrus.node.task.Backoff;
+import io.walrus.node.task.JobRunner;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Any thread may call; nothing blocks.
  */
-public final class Uploads {
+public final class Uploads extends JobRunner {
 
     /** With this many abandoned keys for each member, a failing node waits for their deletion. */
     static final int ABANDONED_MAX = 128;
@@ -58,17 +59,16 @@ public final class Uploads {
     private static final long DRAINING_BYTES_PER_MILLI = 4 << 10;
 
     private final TieringNode node;
-    private final RetryPause pause;
-    private final Ticker ticker = new Ticker(this::tick);
-    private final SerialTask abandoning = new SerialTask(this::abandon);
+    private final Backoff pause;
     private final Set<String> running = ConcurrentHashMap.newKeySet();
 
-    /** When each recorded upload was first seen. Only {@link #abandon} uses it. */
+    /** When each recorded upload was first seen. Only the turns use it. */
     private final Map<String, Long> seenMillis = new HashMap<>();
 
     Uploads(TieringNode node) {
+        super(node.outcomesOf("abandoning", "unfinished uploads"), node::newBackoff);
         this.node = node;
-        this.pause = new RetryPause(node);
+        this.pause = node.newBackoff();
     }
 
     /** Like {@link #run}, for an object that is in memory. */
@@ -132,18 +132,23 @@ public final class Uploads {
     }
 
     /** The pause that callers should observe before their next attempt. */
-    RetryPause pause() {
+    Backoff pause() {
         return pause;
     }
 
-    Ticker ticker() {
-        return ticker;
+    @Override
+    public void onChange(ViewChange change) {
+        if (concerns(ALL)) {
+            wake(ALL);
+        }
     }
 
-    void onChange(Tiering tiering) {
-        if (!tiering.uploads().isEmpty() || !tiering.revoked().isEmpty()) {
-            ticker.request();
-        }
+    @Override
+    protected boolean concerns(String all) {
+        return node.view()
+                .tiering()
+                .filter(now -> !now.uploads().isEmpty() || !now.revoked().isEmpty())
+                .isPresent();
     }
 
     static void requireIntact(String key, boolean isIntact) {
@@ -202,20 +207,13 @@ public final class Uploads {
         if (failure != null && !Refusals.from(failure).is(Reason.CHANGED)) {
             pause.failed();
         }
-        onChange(node.tiering());
+        wake(ALL);
     }
 
-    private boolean tick() {
-        abandoning.request();
-        return false;
-    }
-
-    private CompletionStage<?> abandon() {
+    @Override
+    protected CompletionStage<Long> takeTurn(String all) {
         ClusterMetadata view = node.view();
-        Tiering tiering = view.tiering().orElse(null);
-        if (tiering == null) {
-            return CompletableFuture.completedStage(null);
-        }
+        Tiering tiering = view.tiering().orElseThrow();
         seenMillis.keySet().retainAll(tiering.uploads().keySet());
         var recorded = new TreeMap<>(tiering.uploads());
         recorded.putAll(tiering.revoked());
@@ -230,11 +228,9 @@ public final class Uploads {
                         overdue.add(key);
                     }
                 });
-        if (!recorded.isEmpty()) {
-            ticker.requestAfter(POLL_MILLIS);
-        }
         return propose(ended, TieringCommand.AbandonUploads::new)
-                .thenCompose(outcome -> propose(overdue, TieringCommand.RevokeUploads::new));
+                .thenCompose(outcome -> propose(overdue, TieringCommand.RevokeUploads::new))
+                .thenApply(outcome -> POLL_MILLIS);
     }
 
     private CompletionStage<?> propose(

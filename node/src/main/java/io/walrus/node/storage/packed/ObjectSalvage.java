@@ -28,6 +28,11 @@ public final class ObjectSalvage {
     private static final int EMPTY_SUMMARY_BYTES =
             StoredBlock.HEAD_BYTES + 2 * StoredBlock.SECTION_HEAD_BYTES;
 
+    /** The {@link #damagedEnd} of a segment, and its intact and damaged slices. */
+    public record Findings(long damagedEnd, List<FoldCommand.Output> slices) {
+        public static final Findings NOTHING = new Findings(UNREADABLE, List.of());
+    }
+
     @FunctionalInterface
     private interface Read<T> {
         T run() throws IOException;
@@ -88,15 +93,17 @@ public final class ObjectSalvage {
         return end;
     }
 
-    /** Returns the segment's intact and damaged slices, or none if the object is unreadable. */
-    public List<FoldCommand.Output> slicesOf(SegmentMetadata row) throws IOException {
+    /** Reads the segment's blocks once. An unreadable object has no slices. */
+    public Findings examine(SegmentMetadata row) throws IOException {
         ObjectLayout layout = layout().orElse(null);
         if (layout == null) {
-            return List.of();
+            return Findings.NOTHING;
         }
+        long end = 0;
         var division = new ObjectDivision(row, layout);
         for (int number : layout.blocksBetween(startOffset, endOffset)) {
             Optional<StoredBlock> stored = intactBlock(layout, number);
+            end = stored.isEmpty() ? layout.endOf(number) - startOffset : end;
             Optional<PackedBlock> entries =
                     stored.isEmpty()
                             ? Optional.empty()
@@ -105,7 +112,7 @@ public final class ObjectSalvage {
                     intact -> division.addIntact(number, intact),
                     () -> division.addDamaged(number));
         }
-        return division.finish();
+        return new Findings(end, division.finish());
     }
 
     private Optional<StoredBlock> intactBlock(ObjectLayout layout, int number) throws IOException {

@@ -3,10 +3,11 @@ package io.walrus.node.storage.read;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.StoredSegment;
-import io.walrus.node.storage.remote.FailingWork;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.DirectBuffers;
 import io.walrus.node.task.EscapingLogger;
+import io.walrus.node.task.FailingWork;
+import io.walrus.node.task.Failures;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.OutOfMemory;
@@ -432,7 +433,7 @@ final class Downloads {
             LOG.log(
                     System.Logger.Level.WARNING,
                     "a download from the object store failed: {0}",
-                    RemoteStore.describe(failure));
+                    Failures.describe(failure));
         }
         return "a download has failed, and the node has logged the cause";
     }

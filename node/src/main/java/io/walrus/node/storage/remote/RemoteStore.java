@@ -5,8 +5,8 @@ import io.walrus.internal.store.ObjectStores;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Tiering;
 import io.walrus.node.storage.remote.StoreWatch.Access;
+import io.walrus.node.task.FailingWork;
 import java.io.IOException;
-import java.nio.file.FileSystemException;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
@@ -61,7 +61,7 @@ public final class RemoteStore {
     private volatile Optional<ClaimListing> claims = Optional.empty();
     private volatile boolean isClosed;
     private final StoreWatch watch = new StoreWatch();
-    private final FailingWork failingWork = new FailingWork();
+    private final FailingWork failingWork = new FailingWork(IOException.class::isInstance);
     private final Map<String, ObjectStore> opened = new ConcurrentHashMap<>();
     private final AttachedStores attached =
             new AttachedStores(location -> setup.orElseThrow().opener().open(location));
@@ -215,14 +215,6 @@ public final class RemoteStore {
     /** Returns the key of the object by which a cluster recognizes its store. */
     public static String markerOf(String owner) {
         return owner + "/cluster";
-    }
-
-    /** Returns the cause of a failed request. A file system's message may be only a path. */
-    public static String describe(Throwable failure) {
-        String message = failure.getMessage();
-        return message == null || failure instanceof FileSystemException
-                ? failure.toString()
-                : message;
     }
 
     private <T> CompletionStage<T> submit(Lane lane, StoreWatch.Request<T> work) {

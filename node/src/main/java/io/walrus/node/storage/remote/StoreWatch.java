@@ -1,6 +1,7 @@
 package io.walrus.node.storage.remote;
 
 import io.walrus.internal.store.StoreException;
+import io.walrus.node.task.Failures;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -88,7 +89,7 @@ final class StoreWatch {
         } catch (IOException | RuntimeException failure) {
             if (!StoreException.is(StoreException.Kind.NOT_FOUND, failure)
                     && !StoreException.is(StoreException.Kind.EXISTS, failure)) {
-                error = Optional.of(RemoteStore.describe(failure));
+                error = Optional.of(Failures.describe(failure));
             }
             throw failure;
         } finally {

@@ -19,6 +19,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.write.DurableQuorum;
 import io.walrus.node.storage.write.ReplicaFeed;
+import io.walrus.node.task.AppendLoad;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
 import java.nio.file.Path;
@@ -100,8 +101,7 @@ final class SegmentPackerTest {
 
     private SegmentPacker packer(OpenStore open) {
         var packer =
-                new SegmentPacker(
-                        SELF, metadata, open.store(), scheduler, new MemoryBudget(8 << 20), load);
+                new SegmentPacker(SELF, metadata, open.store(), new MemoryBudget(8 << 20), load);
         packer.onChange(ViewChange.whole(metadata.view()));
         return packer;
     }

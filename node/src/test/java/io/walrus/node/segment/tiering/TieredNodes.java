@@ -24,7 +24,6 @@ import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.segment.compaction.OldSegments;
-import io.walrus.node.segment.replica.AppendLoad;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.storage.format.StoredSegment;
@@ -33,6 +32,7 @@ import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.producer.ProducerHistoryFormat;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.storage.write.StorageOptions;
+import io.walrus.node.task.AppendLoad;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.protocol.Command;
@@ -171,7 +171,7 @@ final class TieredNodes implements AutoCloseable {
         parts.add(node);
         witnesses.add(new WitnessLinks(id, metadata, store.remote(), this::ask, timers));
         var started = new TieringWork(node, witnesses.get(id - 1), old, partition -> pausedMillis);
-        started.tickers().forEach(ticker -> ticker.start(timers, 500));
+        started.addTickers((period, ticker) -> ticker.start(timers, 500));
         stores.add(store);
         work.add(started);
     }

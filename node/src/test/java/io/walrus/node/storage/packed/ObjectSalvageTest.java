@@ -78,7 +78,7 @@ final class ObjectSalvageTest extends PackedFixture {
                         Optional.of(new Compacted(1, 12, 0, parts)),
                         Optional.of(copy(12)));
 
-        assertThat(salvage(12).slicesOf(row))
+        assertThat(salvage(12).examine(row).slices())
                 .extracting(
                         slice -> slice.number(),
                         slice -> slice.copy().sliceStart(),

@@ -1,4 +1,4 @@
-package io.walrus.node.segment.retention;
+package io.walrus.node.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,7 +24,7 @@ class DueTopicsTest {
     void topicSleepsUntilItsDeadline() {
         due.beginCheck("logs");
         due.endCheck("logs", 500);
-        due.wake("without-a-rule");
+        due.wakeForAppend("without-a-rule");
 
         assertThat(due.at(499)).isEmpty();
         assertThat(due.at(500)).containsExactly("logs");
@@ -33,7 +33,7 @@ class DueTopicsTest {
     @Test
     void appendDuringACheckKeepsTheTopicDue() {
         due.beginCheck("logs");
-        due.wake("logs");
+        due.wakeForAppend("logs");
         due.endCheck("logs", 500);
 
         assertThat(due.at(0)).containsExactly("logs");

@@ -1,4 +1,4 @@
-package io.walrus.node.segment.retention;
+package io.walrus.node.task;
 
 import java.util.Comparator;
 import java.util.List;
@@ -8,8 +8,8 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Decides which topics retention or compaction checks next. A topic is either due, or sleeps until
- * a deadline, an append or a change of its metadata. Thread-safe; the lock guards all changes.
+ * Decides which topics a {@link JobRunner} checks next. A topic is either due, or sleeps until a
+ * deadline, an append or a change of its metadata. Thread-safe; the lock guards all changes.
  */
 public final class DueTopics {
 
@@ -25,28 +25,25 @@ public final class DueTopics {
                     Comparator.comparingLong(Deadline::millis).thenComparing(Deadline::topic));
 
     /** Makes a topic due. */
-    public synchronized void add(String topic) {
-        remove(topic);
+    synchronized void add(String topic) {
+        forget(topic);
         due.add(topic);
     }
 
-    public synchronized void remove(String topic) {
-        due.remove(topic);
+    /** Forgets a topic, unless it is due. */
+    synchronized void forget(String topic) {
         Deadline deadline = sleeping.remove(topic);
         if (deadline != null) {
             deadlines.remove(deadline);
         }
     }
 
-    /** Makes a topic due if it sleeps. */
-    public void wake(String topic) {
-        if (sleeping.containsKey(topic)) {
-            add(topic);
-        }
+    boolean isSleeping(String topic) {
+        return sleeping.containsKey(topic);
     }
 
     /** Makes a topic due if it sleeps until its next append. */
-    void wakeForAppend(String topic) {
+    public void wakeForAppend(String topic) {
         Deadline deadline = sleeping.get(topic);
         if (deadline != null && deadline.endsAtAppend()) {
             add(topic);
@@ -59,7 +56,7 @@ public final class DueTopics {
     }
 
     /** Returns when the next topic is due, or {@link Long#MAX_VALUE} if none has a deadline. */
-    public synchronized long nextMillis() {
+    synchronized long nextMillis() {
         if (!due.isEmpty()) {
             return 0;
         }
@@ -67,7 +64,7 @@ public final class DueTopics {
     }
 
     /** Returns the topics that are due, including those whose deadlines are not after this time. */
-    public synchronized List<String> at(long nowMillis) {
+    synchronized List<String> at(long nowMillis) {
         while (!deadlines.isEmpty() && deadlines.first().millis() <= nowMillis) {
             add(deadlines.first().topic());
         }
@@ -77,14 +74,13 @@ public final class DueTopics {
     /**
      * Call it before reading a topic's entries, so that any later append makes the topic due again.
      */
-    public synchronized void beginCheck(String topic) {
-        if (!due.contains(topic)) {
-            sleep(new Deadline(Long.MAX_VALUE, topic, true));
-        }
+    synchronized void beginCheck(String topic) {
+        due.remove(topic);
+        sleep(new Deadline(Long.MAX_VALUE, topic, true));
     }
 
-    /** Sets the deadline of a topic, unless it was woken or removed during its check. */
-    public synchronized void endCheck(String topic, long deadlineMillis) {
+    /** Sets the deadline of a topic, unless it was woken during its check. */
+    synchronized void endCheck(String topic, long deadlineMillis) {
         if (sleeping.containsKey(topic)) {
             Deadline before = sleeping.get(topic);
             sleep(new Deadline(deadlineMillis, topic, before.endsAtAppend()));
@@ -92,7 +88,7 @@ public final class DueTopics {
     }
 
     /** Lets a topic that is being checked sleep through appends afterwards. */
-    synchronized void ignoreAppends(String topic) {
+    public synchronized void ignoreAppends(String topic) {
         sleeping.computeIfPresent(topic, (name, one) -> new Deadline(one.millis(), name, false));
     }
 

@@ -1,16 +1,16 @@
-package io.walrus.node.storage.remote;
+package io.walrus.node.task;
 
-import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /**
- * The work for the object store whose latest attempt has failed, which health reports. A store may
- * answer a probe and still refuse a large object or one prefix, so a failure ends only when the
- * same work succeeds or is no longer wanted.
+ * The background work whose latest attempt has failed, which health reports under one code. Other
+ * work of the same job may well succeed meanwhile, so a failure ends only when the same work
+ * succeeds or is no longer wanted.
  *
  * <p>Thread-safe. Callers must hold no lock, because the methods ask whether work is still needed.
  */
@@ -19,9 +19,9 @@ public final class FailingWork {
     /**
      * One failure is enough for health, and work that is left out reports again when it retries.
      */
-    private static final int FAILURES_MAX = 64;
+    private static final int FAILURES_MAX = 256;
 
-    /** Failures that do not come from the store are normal for a while, as during an election. */
+    /** Most failures are normal for a while, as during an election. */
     private static final long PATIENCE_MILLIS = 60_000;
 
     /**
@@ -43,6 +43,15 @@ public final class FailingWork {
             Failure failure, long sinceMillis, boolean isReported, BooleanSupplier isWanted) {}
 
     private final Map<Work, Entry> entries = new ConcurrentHashMap<>();
+    private final Predicate<Throwable> isReportedAtOnce;
+
+    public FailingWork() {
+        this(cause -> false);
+    }
+
+    public FailingWork(Predicate<Throwable> isReportedAtOnce) {
+        this.isReportedAtOnce = isReportedAtOnce;
+    }
 
     /**
      * Records a failed attempt, and returns whether health reports it.
@@ -52,17 +61,17 @@ public final class FailingWork {
      * @param isWanted whether this node still has to do the work. Any thread may call it
      */
     public boolean failed(Work work, Throwable cause, long nowMillis, BooleanSupplier isWanted) {
-        if (entries.size() >= FAILURES_MAX) {
+        if (entries.size() >= FAILURES_MAX && !entries.containsKey(work)) {
             forgetUnwanted();
         }
         Entry old = entries.get(work);
         long sinceMillis = old == null ? nowMillis : old.sinceMillis();
         boolean isReported =
-                cause instanceof IOException
+                isReportedAtOnce.test(cause)
                         || (old != null && old.isReported())
                         || nowMillis - sinceMillis >= PATIENCE_MILLIS;
         if (old != null || entries.size() < FAILURES_MAX) {
-            var failure = new Failure(work, RemoteStore.describe(cause));
+            var failure = new Failure(work, Failures.describe(cause));
             entries.put(work, new Entry(failure, sinceMillis, isReported, isWanted));
         }
         return isReported;
@@ -70,6 +79,13 @@ public final class FailingWork {
 
     public void succeeded(Work work) {
         entries.remove(work);
+    }
+
+    /** Unlike {@link #current}, this is cheap enough to follow every attempt. */
+    boolean hasAny(String action) {
+        return entries.values().stream()
+                .filter(entry -> entry.failure().work().action().equals(action))
+                .anyMatch(entry -> entry.isReported() && entry.isWanted().getAsBoolean());
     }
 
     /** Returns the failures in a stable order. */

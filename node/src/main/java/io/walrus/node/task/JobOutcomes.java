@@ -1,0 +1,94 @@
+package io.walrus.node.task;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Reports the attempts of a background job to health and to the log. {@link FailingWork} explains
+ * the parameters. Thread-safe.
+ */
+public final class JobOutcomes {
+
+    private static final System.Logger LOG = EscapingLogger.named(JobOutcomes.class.getName());
+
+    /** A failure that health does not report yet is only noted, at most this often. */
+    private static final long NOTE_MILLIS = 60_000;
+
+    private final FailingWork failing;
+    private final ClusterClock clock;
+    private final String action;
+    private final String anySubject;
+    private final FailureLog log;
+    private volatile boolean hasLogged;
+    private volatile long nextNoteMillis;
+
+    /**
+     * @param action the words before a subject, such as "uploading"
+     * @param anySubject stands for all subjects and for an empty one, such as "a sealed segment"
+     */
+    public JobOutcomes(FailingWork failing, ClusterClock clock, String action, String anySubject) {
+        this.failing = failing;
+        this.clock = clock;
+        this.action = action;
+        this.anySubject = anySubject;
+        this.log = new FailureLog(() -> action + " " + anySubject);
+    }
+
+    public <T> CompletionStage<T> attempt(
+            String subject,
+            String partition,
+            BooleanSupplier isWanted,
+            Supplier<CompletionStage<T>> work) {
+        return CompletableFuture.completedStage(work)
+                .thenCompose(Supplier::get)
+                .whenComplete(
+                        (result, failure) -> {
+                            if (failure == null) {
+                                succeeded(subject, partition);
+                            } else {
+                                failed(subject, partition, isWanted, failure);
+                            }
+                        });
+    }
+
+    public void succeeded(String subject, String partition) {
+        failing.succeeded(workOf(subject, partition));
+        if (hasLogged && !failing.hasAny(action)) {
+            hasLogged = false;
+            log.succeeded();
+        }
+    }
+
+    public void failed(
+            String subject, String partition, BooleanSupplier isWanted, Throwable failure) {
+        OutOfMemory.check(failure);
+        if (!isWanted.getAsBoolean()) {
+            return;
+        }
+        FailingWork.Work work = workOf(subject, partition);
+        String why = Failures.describe(failure);
+        long now = monotonicMillis();
+        if (failing.failed(work, Failures.causeOf(failure), now, isWanted)) {
+            log.failed(work.subject() + ": " + why);
+            hasLogged = true;
+        } else if (now >= nextNoteMillis) {
+            nextNoteMillis = now + NOTE_MILLIS;
+            LOG.log(
+                    System.Logger.Level.INFO,
+                    "will retry {0} {1}: {2}",
+                    action,
+                    work.subject(),
+                    why);
+        }
+    }
+
+    long monotonicMillis() {
+        return clock.monotonicMillis();
+    }
+
+    private FailingWork.Work workOf(String subject, String partition) {
+        return new FailingWork.Work(action, subject.isEmpty() ? anySubject : subject, partition);
+    }
+}
