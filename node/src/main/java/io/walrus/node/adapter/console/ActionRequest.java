@@ -151,14 +151,7 @@ final class ActionRequest {
                     "an offset is a position within one partition, but this topic has %d; select one"
                             .formatted(moved.size()));
         }
-        return Future.fromCompletionStage(
-                        new ConcurrencyLimit(PREVIEWS_IN_FLIGHT_MAX)
-                                .each(
-                                        moved,
-                                        one ->
-                                                target(one)
-                                                        .compose(to -> plan(one, to))
-                                                        .toCompletionStage()))
+        return each(moved, PREVIEWS_IN_FLIGHT_MAX, one -> target(one).compose(to -> plan(one, to)))
                 .map(this::describeMove);
     }
 
@@ -241,11 +234,11 @@ final class ActionRequest {
                                         group(), scope(steps.size(), partitionIn(steps.get(0)))));
     }
 
-    private static <T> Future<List<T>> each(
-            List<PinnedCommand> moves, int inFlightMax, Function<PinnedCommand, Future<T>> step) {
+    private static <T, R> Future<List<R>> each(
+            List<T> items, int inFlightMax, Function<T, Future<R>> step) {
         return Future.fromCompletionStage(
                 new ConcurrencyLimit(inFlightMax)
-                        .each(moves, one -> step.apply(one).toCompletionStage()));
+                        .each(items, one -> step.apply(one).toCompletionStage()));
     }
 
     /** GROUP checks the group's id, and PREVIEW checks the rights and any sealed place. */
@@ -268,32 +261,22 @@ final class ActionRequest {
     }
 
     private Future<Reply> ask(Command.OnTopic question) {
-        return client.send(question)
-                .map(
-                        reply -> {
-                            if (reply instanceof Reply.Err err) {
-                                throw refusal(
-                                        err.code(),
-                                        "nothing was moved, because of %s: %s"
-                                                .formatted(question.topic(), err.message()));
-                            }
-                            return reply;
-                        });
+        return sendOrRefuse(question, "nothing was moved, because of " + question.topic());
     }
 
     private Future<Reply> send(PinnedCommand move, List<PinnedCommand> all) {
-        return client.send(move)
+        return sendOrRefuse(
+                move,
+                "the move stopped at %s, after %d of %d partitions"
+                        .formatted(move.topic(), all.indexOf(move), all.size()));
+    }
+
+    private Future<Reply> sendOrRefuse(Command command, String ifRefused) {
+        return client.send(command)
                 .map(
                         reply -> {
                             if (reply instanceof Reply.Err err) {
-                                throw refusal(
-                                        err.code(),
-                                        "the move stopped at %s, after %d of %d partitions: %s"
-                                                .formatted(
-                                                        move.topic(),
-                                                        all.indexOf(move),
-                                                        all.size(),
-                                                        err.message()));
+                                throw refusal(err.code(), ifRefused + ": " + err.message());
                             }
                             return reply;
                         });

@@ -20,7 +20,6 @@ import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** Shows entries by their place, moving no cursor. Their bytes go out unchanged, as base64. */
@@ -78,16 +77,10 @@ final class Browse {
         if (refuses(topic, viewer, answer)) {
             return;
         }
-        OptionalLong segment = answer.number("segment", 1, Integer.MAX_VALUE);
-        if (segment.isEmpty()) {
-            return;
-        }
-        OptionalLong offset = answer.number("offset", 0, Long.MAX_VALUE);
-        if (offset.isEmpty()) {
-            return;
-        }
+        int segment = (int) answer.number("segment", 1, Integer.MAX_VALUE);
+        long offset = answer.number("offset", 0, Long.MAX_VALUE);
         var partition = new StoredTopic(Partition.of(topic).storedName(), 0);
-        var from = new CursorPosition((int) segment.getAsLong(), offset.getAsLong());
+        var from = new CursorPosition(segment, offset);
         Stages.onComplete(
                 source.plane()
                         .thenCompose(

@@ -81,9 +81,8 @@ final class ClusterApi {
 
     void answer(HttpRoute route, MultiMap params, Viewer viewer, HttpAnswer answer) {
         if (running >= REQUESTS_MAX) {
-            answer.response().putHeader("Retry-After", "1");
-            answer.problem(
-                    503, "this node is already building " + REQUESTS_MAX + " pages; try again");
+            answer.retryLater(
+                    "this node is already building " + REQUESTS_MAX + " pages; try again");
             return;
         }
         running++;
@@ -186,16 +185,8 @@ final class ClusterApi {
         private CompletionStage<TopicSearch.Result> searchAll() {
             List<TopicMetadata> partitions = readablePartitions();
             var search = new TextSearch(search());
-            try {
-                return new TopicSearch(
-                                query,
-                                partitions,
-                                search,
-                                params.contains("next") ? required("next") : "0")
-                        .run();
-            } catch (IllegalArgumentException malformed) {
-                throw new RequestRefused(400, String.valueOf(malformed.getMessage()));
-            }
+            String next = params.contains("next") ? required("next") : "0";
+            return new TopicSearch(query, partitions, search, next).run();
         }
 
         private List<TopicMetadata> readablePartitions() {

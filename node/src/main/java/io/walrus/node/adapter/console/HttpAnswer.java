@@ -11,7 +11,6 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.text.JsonText;
-import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -62,6 +61,11 @@ final class HttpAnswer {
         json(status, JsonText.encode(new JsonObject().put("error", message)));
     }
 
+    void retryLater(String message) {
+        response().putHeader("Retry-After", "1");
+        problem(503, message);
+    }
+
     void failed(Throwable cause) {
         if (Failures.causeOf(cause) instanceof RequestRefused refused) {
             problem(refused.status, refused.reason);
@@ -86,16 +90,12 @@ final class HttpAnswer {
             return;
         }
         if (response.getStatusCode() == 200 && !isStillAllowed.getAsBoolean()) {
-            response.putHeader("Retry-After", "1");
-            problem(503, "the access rules changed during this request; try again");
+            retryLater("the access rules changed during this request; try again");
             return;
         }
         int bytes = body.length();
         if (bytes > SMALL_BYTES_MAX && unsent.freeBytes() < 0) {
-            response.putHeader("Retry-After", "1");
-            problem(
-                    503,
-                    "too many responses are waiting for other clients to read them; try again");
+            retryLater("too many responses are waiting for other clients to read them; try again");
             return;
         }
         String charset = type.startsWith("text/") ? "; charset=utf-8" : "";
@@ -114,24 +114,24 @@ final class HttpAnswer {
     }
 
     /**
-     * A number of the query, or its default; empty if it was refused, and answered.
+     * Returns a number of the query, or its default.
      *
      * @param fallback the default, and the least
+     * @throws RequestRefused if the number is malformed or out of range
      */
-    OptionalLong number(String name, long fallback, long max) {
+    long number(String name, long fallback, long max) {
         String given = request.getParam(name);
         if (given == null) {
-            return OptionalLong.of(fallback);
+            return fallback;
         }
         try {
             long number = Long.parseLong(given);
             if (fallback <= number && number <= max) {
-                return OptionalLong.of(number);
+                return number;
             }
         } catch (NumberFormatException told) {
             // told below, together with numbers out of range
         }
-        problem(400, name + ": expected a number from " + fallback + " to " + max);
-        return OptionalLong.empty();
+        throw new RequestRefused(400, name + ": expected a number from " + fallback + " to " + max);
     }
 }

@@ -71,12 +71,10 @@ final class HttpConnections {
     /** One connection. */
     private final class Open {
 
-        private static final long NO_TIMER = -1;
-
         private final HttpConnection connection;
         private final boolean isAdmitted;
         private int unanswered;
-        private long timer = NO_TIMER;
+        private long timer = -1;
 
         Open(HttpConnection connection, boolean isAdmitted) {
             this.connection = connection;
@@ -106,16 +104,12 @@ final class HttpConnections {
         }
 
         private void closeLate() {
-            timer = NO_TIMER;
             counts.late();
             connection.close();
         }
 
         void stopWaiting() {
-            if (timer != NO_TIMER) {
-                vertx.cancelTimer(timer);
-                timer = NO_TIMER;
-            }
+            vertx.cancelTimer(timer);
         }
     }
 }

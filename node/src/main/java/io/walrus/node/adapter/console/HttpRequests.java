@@ -80,6 +80,8 @@ final class HttpRequests {
     private static void unlessMalformed(HttpAnswer answer, Runnable step) {
         try {
             step.run();
+        } catch (RequestRefused refused) {
+            answer.failed(refused);
         } catch (IllegalArgumentException unreadable) {
             answer.problem(
                     400, "malformed request; each % must be followed by two hexadecimal digits");
@@ -178,9 +180,7 @@ final class HttpRequests {
     }
 
     private void refuseAboveLimit(HttpAnswer answer) {
-        answer.response().putHeader("Retry-After", "1");
-        answer.problem(
-                503,
+        answer.retryLater(
                 "this port has reached its limit of "
                         + options.connectionsMax()
                         + " connections (httpConnectionsMax); close a console or try again");
@@ -295,9 +295,10 @@ final class HttpRequests {
                     onWorker(reports::kafkaGroups)
                             .compose(this::onEventLoop)
                             .onComplete(text -> answer.json(200, text), answer::failed);
-            case EVENTS ->
-                    answer.number("after", 0, Long.MAX_VALUE)
-                            .ifPresent(after -> json(() -> reports.events(after), answer));
+            case EVENTS -> {
+                long after = answer.number("after", 0, Long.MAX_VALUE);
+                json(() -> reports.events(after), answer);
+            }
             case PICTURE ->
                     onWorker(() -> reports.live(0))
                             .compose(this::onEventLoop)

@@ -34,10 +34,7 @@ final class LiveFeed {
 
     /** The number of the last event that the page has comes as {@code after}. */
     void add(HttpServerRequest request, HttpAnswer answer, BooleanSupplier mayLook) {
-        var after = answer.number("after", 0, Long.MAX_VALUE);
-        if (after.isEmpty()) {
-            return;
-        }
+        long after = answer.number("after", 0, Long.MAX_VALUE);
         if (request.method() == HttpMethod.HEAD) {
             answer.send("text/event-stream", "");
             return;
@@ -51,8 +48,8 @@ final class LiveFeed {
         response.putHeader("Content-Type", "text/event-stream").setChunked(true);
         response.closeHandler(closed -> consoles.remove(response));
         response.exceptionHandler(broken -> consoles.remove(response));
-        consoles.put(response, new Watch(after.getAsLong(), mayLook));
-        send(response, after.getAsLong());
+        consoles.put(response, new Watch(after, mayLook));
+        send(response, after);
     }
 
     /** Sends the state of this second. */

@@ -64,7 +64,7 @@ final class TopicSearch {
 
     /**
      * @param position the {@code next} of the previous page, or "0" to start at the newest entries
-     * @throws IllegalArgumentException if this topic has no such position
+     * @throws RequestRefused if this topic has no such position
      */
     TopicSearch(
             ClusterQuery query,
@@ -87,7 +87,8 @@ final class TopicSearch {
 
     private static void require(boolean isValid) {
         if (!isValid) {
-            throw new IllegalArgumentException(
+            throw new RequestRefused(
+                    400,
                     "next: expected the value that the previous page of this topic returned; omit"
                             + " it to start at the newest entries");
         }
