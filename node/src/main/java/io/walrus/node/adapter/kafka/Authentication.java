@@ -192,10 +192,7 @@ final class Authentication {
             return reply.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
         }
         mechanism = wanted;
-        scram =
-                Mechanism.named(wanted)
-                        .map(one -> new ScramExchange(one, gate.control()::rules, gate))
-                        .orElse(null);
+        scram = Mechanism.named(wanted).map(one -> new ScramExchange(one, gate)).orElse(null);
         step = version == 0 ? Step.RAW_TOKEN : Step.TOKEN;
         return reply;
     }

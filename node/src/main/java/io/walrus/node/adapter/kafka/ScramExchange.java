@@ -2,11 +2,9 @@ package io.walrus.node.adapter.kafka;
 
 import io.walrus.node.options.LoginMethod;
 import io.walrus.node.security.access.AccessGate;
-import io.walrus.node.security.access.AccessRules;
 import io.walrus.node.security.access.ScramVerifier;
 import java.security.NoSuchAlgorithmException;
 import java.util.Map;
-import java.util.function.Supplier;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.NameCallback;
 import javax.security.sasl.SaslException;
@@ -26,25 +24,20 @@ final class ScramExchange {
     private static final int MESSAGE_BYTES_MAX = 1024;
 
     private final ScramVerifier.Mechanism mechanism;
-    private final Supplier<AccessRules> rules;
     private final AccessGate gate;
     private final ScramSaslServer server;
     private String user = "";
     private @Nullable ScramVerifier verifier;
 
-    ScramExchange(ScramVerifier.Mechanism mechanism, Supplier<AccessRules> rules, AccessGate gate) {
+    ScramExchange(ScramVerifier.Mechanism mechanism, AccessGate gate) {
         this.mechanism = mechanism;
-        this.rules = rules;
         this.gate = gate;
+        var ofKafka = ScramMechanism.forMechanismName(mechanism.saslName());
         try {
-            this.server = new ScramSaslServer(ofKafka(mechanism), Map.of(), this::lookUp);
+            this.server = new ScramSaslServer(ofKafka, Map.of(), this::lookUp);
         } catch (NoSuchAlgorithmException everyJdkHasIt) {
             throw new IllegalStateException(everyJdkHasIt);
         }
-    }
-
-    static ScramMechanism ofKafka(ScramVerifier.Mechanism mechanism) {
-        return ScramMechanism.forMechanismName(mechanism.saslName());
     }
 
     private void lookUp(Callback[] callbacks) {
@@ -52,7 +45,7 @@ final class ScramExchange {
             if (callback instanceof NameCallback name) {
                 user = name.getDefaultName();
             } else if (callback instanceof ScramCredentialCallback credential) {
-                ScramVerifier found = rules.get().verifierOf(user, mechanism);
+                ScramVerifier found = gate.control().rules().verifierOf(user, mechanism);
                 verifier = found;
                 credential.scramCredential(
                         new ScramCredential(

@@ -35,7 +35,7 @@ final class AccessCalls {
     private final AccessGate gate;
 
     AccessCalls(KafkaServices services, KafkaRequest request) {
-        this.calls = new ClusterCalls(services, request, 2 * services.options().rpcTimeoutMillis());
+        this.calls = new ClusterCalls(services, request);
         this.admin = new AccessAdmin(services.metadata());
         this.gate = request.rights().gate();
     }
@@ -125,9 +125,8 @@ final class AccessCalls {
                         joined(parts, ChangeAccess::quotas),
                         Optional.empty());
         return calls.call(plane -> admin.change(gate, change))
-                .handle(
-                        (stored, failure) ->
-                                failure == null ? ApiError.NONE : RequestParts.errorOf(failure));
+                .thenApply(stored -> ApiError.NONE)
+                .exceptionally(RequestParts::errorOf);
     }
 
     private static <T> List<T> joined(

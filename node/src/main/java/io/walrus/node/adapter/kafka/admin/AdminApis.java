@@ -6,37 +6,22 @@ import java.util.List;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The rows of Metadata and of the administrative APIs. */
-public final class AdminApis {
-
-    private final MetadataApi metadata;
-    private final TopicApis topics;
-    private final ConfigApis configs;
-    private final ConfigResources resources;
-    private final LogDirsApi logDirs;
-    private final QuorumApi quorum;
-    private final ElectionApi elections;
-    private final ReassignmentApis reassignments;
-    private final AclApis acls;
-    private final ScramUsersApi users;
-    private final QuotaApis quotas;
-
-    public AdminApis(KafkaServices services) {
-        var topicConfigs = new TopicConfigs(services.options(), services.memory().recordBytesMax());
-        topicConfigs.warnAboutAll(services.metadata().view());
-        this.logDirs = new LogDirsApi(services);
-        this.quorum = new QuorumApi(services);
-        this.elections = new ElectionApi(services);
-        this.reassignments = new ReassignmentApis(services);
-        this.metadata = new MetadataApi(services);
-        this.topics = new TopicApis(services, topicConfigs);
-        this.configs = new ConfigApis(services, topicConfigs);
-        this.resources = new ConfigResources(services);
-        this.acls = new AclApis(services);
-        this.users = new ScramUsersApi(services);
-        this.quotas = new QuotaApis(services);
-    }
+public record AdminApis(KafkaServices services) {
 
     public List<KafkaApi> apis() {
+        var topicConfigs = new TopicConfigs(services.options(), services.memory().recordBytesMax());
+        topicConfigs.warnAboutAll(services.metadata().view());
+        var logDirs = new LogDirsApi(services);
+        var quorum = new QuorumApi(services);
+        var elections = new ElectionApi(services);
+        var reassignments = new ReassignmentApis(services);
+        var metadata = new MetadataApi(services);
+        var topics = new TopicApis(services, topicConfigs);
+        var configs = new ConfigApis(services, topicConfigs);
+        var resources = new ConfigResources(services);
+        var acls = new AclApis(services);
+        var users = new ScramUsersApi(services);
+        var quotas = new QuotaApis(services);
         return List.of(
                 KafkaApi.query(ApiKeys.METADATA, 0, 13, metadata::metadata),
                 KafkaApi.of(ApiKeys.DESCRIBE_CLUSTER, 0, 2, metadata::describeCluster),

@@ -51,6 +51,11 @@ final class ClusterCalls {
                 services.scheduler().nanoTime() + TimeUnit.MILLISECONDS.toNanos(retryMillis);
     }
 
+    /** Serves a request that carries no timeout. */
+    ClusterCalls(KafkaServices services, KafkaRequest request) {
+        this(services, request, 2 * services.options().rpcTimeoutMillis());
+    }
+
     /** Returns the current metadata on the event loop, including changes made on other nodes. */
     CompletionStage<ClusterMetadata> currentView() {
         return RequestParts.onEventLoop(

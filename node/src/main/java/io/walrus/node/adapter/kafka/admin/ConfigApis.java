@@ -80,7 +80,7 @@ final class ConfigApis {
 
     CompletionStage<DescribeConfigsResponseData> describe(KafkaRequest request) {
         DescribeConfigsRequestData data = request.data(DescribeConfigsRequestData.class);
-        ClusterCalls calls = callsFor(request);
+        var calls = new ClusterCalls(services, request);
         return RequestParts.eachDistinct(
                         calls.currentView(),
                         data.resources().stream().distinct().toList(),
@@ -266,7 +266,7 @@ final class ConfigApis {
 
     private CompletionStage<List<Outcome>> alter(
             KafkaRequest request, List<Change> changes, boolean validatesOnly) {
-        ClusterCalls calls = callsFor(request);
+        var calls = new ClusterCalls(services, request);
         return RequestParts.eachDistinct(
                 calls.currentView(),
                 changes,
@@ -388,10 +388,5 @@ final class ConfigApis {
             case BROKER, BROKER_LOGGER, CLIENT_METRICS -> true;
             default -> false;
         };
-    }
-
-    /** These requests carry no timeout. */
-    private ClusterCalls callsFor(KafkaRequest request) {
-        return new ClusterCalls(services, request, 2 * services.options().rpcTimeoutMillis());
     }
 }

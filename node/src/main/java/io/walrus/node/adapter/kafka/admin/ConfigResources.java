@@ -40,7 +40,7 @@ final class ConfigResources {
         }
         List<Byte> types =
                 (asked.isEmpty() ? supported : asked).stream().distinct().sorted().toList();
-        var calls = new ClusterCalls(services, request, 2 * services.options().rpcTimeoutMillis());
+        var calls = new ClusterCalls(services, request);
         return calls.currentView()
                 .thenCompose(
                         view -> Stages.each(types, type -> resourcesOf(request, calls, view, type)))

@@ -96,9 +96,8 @@ final class ReassignmentApis {
             }
         }
         return setFactor(calls, topic, factors)
-                .handle(
-                        (done, failure) ->
-                                failure == null ? ApiError.NONE : RequestParts.errorOf(failure))
+                .thenApply(done -> ApiError.NONE)
+                .exceptionally(RequestParts::errorOf)
                 .thenApply(
                         shared -> resultOf(asked, index -> answered.getOrDefault(index, shared)));
     }

@@ -23,6 +23,7 @@ import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.storage.read.RecordSink.Isolation;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Requester;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -349,7 +350,7 @@ final class TimestampSearch {
         private void read() {
             long from = next;
             readBytes = 0;
-            var unused =
+            CompletionStage<Void> read =
                     CompletableFuture.completedStage(from)
                             .thenApply(
                                     offset -> TopicOffsets.placeOf(partition, offset).orElseThrow())
@@ -357,12 +358,8 @@ final class TimestampSearch {
                                     place ->
                                             ColdReadException.retrying(
                                                     requesterOf(request), () -> readAt(place)))
-                            .thenAccept(ended -> afterRead(from, ended))
-                            .exceptionally(
-                                    failure -> {
-                                        result.completeExceptionally(failure);
-                                        return null;
-                                    });
+                            .thenAccept(ended -> afterRead(from, ended));
+            Stages.onComplete(read, done -> {}, result::completeExceptionally);
         }
 
         private CompletionStage<ReadResult> readAt(CursorPosition place) {

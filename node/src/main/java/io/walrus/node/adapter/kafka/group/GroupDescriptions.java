@@ -17,11 +17,7 @@ import org.apache.kafka.coordinator.group.Group.GroupType;
 /** Describes the groups of a shard for the console and the metrics, on the coordinator's thread. */
 final class GroupDescriptions {
 
-    private final Shard shard;
-
-    private GroupDescriptions(Shard shard) {
-        this.shard = shard;
-    }
+    private GroupDescriptions() {}
 
     static boolean hasMembers(Shard shard, RequestContext context, String group) {
         List<String> ids = List.of(group);
@@ -34,20 +30,19 @@ final class GroupDescriptions {
     }
 
     static List<KafkaGroup> of(Shard shard) {
-        var descriptions = new GroupDescriptions(shard);
         var groups = new ArrayList<KafkaGroup>();
         for (ListedGroup group : shard.kafka().listGroups(List.of(), List.of(), Shard.LATEST)) {
             GroupType type = GroupType.parse(group.groupType());
             if (type == GroupType.CONSUMER) {
-                groups.add(descriptions.consumer(group.groupId()));
+                groups.add(consumer(shard, group.groupId()));
             } else if (type == GroupType.CLASSIC) {
-                groups.add(descriptions.classic(group.groupId()));
+                groups.add(classic(shard, group.groupId()));
             }
         }
         return groups;
     }
 
-    private KafkaGroup consumer(String name) {
+    private static KafkaGroup consumer(Shard shard, String name) {
         ConsumerGroupDescribeResponseData.DescribedGroup group =
                 shard.kafka().consumerGroupDescribe(List.of(name), Shard.LATEST).get(0);
         var topics = new HashSet<>(shard.subscriptions().of(name));
@@ -70,7 +65,7 @@ final class GroupDescriptions {
                 name, "consumer", group.groupState(), group.assignorName(), topics, members);
     }
 
-    private KafkaGroup classic(String name) {
+    private static KafkaGroup classic(Shard shard, String name) {
         // Kafka needs the request's context only for a group that does not exist.
         DescribeGroupsResponseData.DescribedGroup group =
                 shard.kafka().describeGroups(null, List.of(name), Shard.LATEST).get(0);
