@@ -313,7 +313,7 @@ public final class NodeWiring {
     /** A transport that needs no connection; null as long as the node has not started. */
     public LocalTransport localTransport() {
         LocalVerticle open = local;
-        return open == null ? null : new LocalTransport(open.open());
+        return open == null ? null : open.open();
     }
 
     public Resources resources() {

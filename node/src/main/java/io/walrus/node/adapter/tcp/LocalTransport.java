@@ -7,28 +7,38 @@ import io.walrus.internal.InProcessLink;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Connects a client to the node in the same process; any thread. */
+/**
+ * Connects a client to the node in the same process; any thread. {@link LocalSession} says what the
+ * connection guarantees.
+ */
 public final class LocalTransport implements CommandTransport, InProcessLink {
 
-    private final LocalVerticle.Connection connection;
+    private final LocalSession session;
+    private final ProtocolOptions options;
+    private final Consumer<LocalTransport> whenClosed;
+    private volatile Supplier<Future<Void>> beforeStop = Future::succeededFuture;
 
-    public LocalTransport(LocalVerticle.Connection connection) {
-        this.connection = connection;
+    LocalTransport(
+            LocalSession session, ProtocolOptions options, Consumer<LocalTransport> whenClosed) {
+        this.session = session;
+        this.options = options;
+        this.whenClosed = whenClosed;
     }
 
     @Override
     public Future<Reply> send(Command command) {
         Promise<Reply> reply = Promise.promise();
-        connection.ask(command, reply::complete);
+        session.ask(command, reply::complete);
         return reply.future();
     }
 
     @Override
     public Future<Reply> resend(Command command) {
         Promise<Reply> reply = Promise.promise();
-        connection.askApart(command, reply::complete);
+        session.ask(command, true, reply::complete);
         return reply.future();
     }
 
@@ -39,21 +49,26 @@ public final class LocalTransport implements CommandTransport, InProcessLink {
 
     @Override
     public int requestsMax() {
-        return connection.requestsMax();
+        return options.inFlightRequestsMax();
     }
 
     @Override
     public long bytesMax() {
-        return connection.bytesMax();
+        return options.inFlightBytesMax();
     }
 
     @Override
     public void beforeStop(Supplier<Future<Void>> action) {
-        connection.beforeStop(action);
+        beforeStop = action;
     }
 
     @Override
     public Future<Void> close() {
-        return connection.close();
+        return session.finish().onComplete(finished -> whenClosed.accept(this));
+    }
+
+    /** Lets the client finish, and then refuses further requests. */
+    Future<Void> stop() {
+        return beforeStop.get().eventually(session::finish);
     }
 }

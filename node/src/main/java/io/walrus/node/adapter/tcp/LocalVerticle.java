@@ -2,14 +2,8 @@ package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
-import io.walrus.internal.InProcessLink;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.Reply;
-import java.util.ArrayList;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /**
  * Serves clients in the node's own process; deploy one instance, on an event loop. Undeploying it
@@ -17,25 +11,10 @@ import java.util.function.Supplier;
  */
 public final class LocalVerticle extends VerticleBase {
 
-    /** The connection of one client; {@link LocalSession} says what it guarantees. */
-    public interface Connection extends InProcessLink {
-        /** Carries out one command; any thread. The answer comes once, also for a refusal. */
-        void ask(Command command, Consumer<Reply> answer);
-
-        /** Like {@link #ask}, but the command neither waits for others nor delays them. */
-        default void askApart(Command command, Consumer<Reply> answer) {
-            ask(command, answer);
-        }
-
-        /** Refuses what comes from now on; completes when everything before it is answered. */
-        Future<Void> close();
-    }
-
     private final ProtocolOptions options;
     private final Future<ProtocolVerticle.Services> services;
 
-    /** Each open session, with the action that lets its client finish. */
-    private final Map<LocalSession, Supplier<Future<Void>>> sessions = new ConcurrentHashMap<>();
+    private final Set<LocalTransport> connections = ConcurrentHashMap.newKeySet();
 
     /**
      * @param services completes when the node is ready to serve
@@ -46,40 +25,11 @@ public final class LocalVerticle extends VerticleBase {
     }
 
     /** Any thread, once the deployment has succeeded. */
-    public Connection open() {
+    public LocalTransport open() {
         var session = new LocalSession(context, services, options);
-        sessions.put(session, Future::succeededFuture);
-        return new Connection() {
-            @Override
-            public void ask(Command command, Consumer<Reply> answer) {
-                session.ask(command, answer);
-            }
-
-            @Override
-            public void askApart(Command command, Consumer<Reply> answer) {
-                session.ask(command, true, answer);
-            }
-
-            @Override
-            public int requestsMax() {
-                return options.inFlightRequestsMax();
-            }
-
-            @Override
-            public long bytesMax() {
-                return options.inFlightBytesMax();
-            }
-
-            @Override
-            public void beforeStop(Supplier<Future<Void>> action) {
-                sessions.replace(session, action);
-            }
-
-            @Override
-            public Future<Void> close() {
-                return session.finish().onComplete(finished -> sessions.remove(session));
-            }
-        };
+        var connection = new LocalTransport(session, options, connections::remove);
+        connections.add(connection);
+        return connection;
     }
 
     @Override
@@ -89,9 +39,6 @@ public final class LocalVerticle extends VerticleBase {
 
     @Override
     public Future<?> stop() {
-        var finished = new ArrayList<Future<Void>>();
-        sessions.forEach(
-                (session, client) -> finished.add(client.get().eventually(session::finish)));
-        return Future.join(finished);
+        return Future.join(connections.stream().map(LocalTransport::stop).toList());
     }
 }
