@@ -74,6 +74,14 @@ public final class ReplyCodecs {
 
     private ReplyCodecs() {}
 
+    public static Reply json(JsonObject value) {
+        return new Reply.Json(JsonText.encode(value));
+    }
+
+    public static Reply report(Record value) {
+        return json(ReportJson.write(value));
+    }
+
     public static List<String> strings(JsonArray array) {
         return array.stream().map(String::valueOf).toList();
     }

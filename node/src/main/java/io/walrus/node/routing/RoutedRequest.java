@@ -79,12 +79,8 @@ public record RoutedRequest(
 
     /** The same request, with something to do behind its reply. */
     public RoutedRequest andThen(Runnable after) {
-        return new RoutedRequest(
+        return with(
                 command,
-                pin,
-                isForwarded,
-                deadlineNanos,
-                requester,
                 reply -> {
                     answer.accept(reply);
                     after.run();

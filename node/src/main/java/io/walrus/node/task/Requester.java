@@ -4,6 +4,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Whoever waits for the reply to a request, usually a connection. Any thread may call. */
 @FunctionalInterface
@@ -32,26 +33,28 @@ public interface Requester {
 
     /** Returns a requester that always waits, on behalf of a user. */
     static Requester chargedTo(String user) {
-        return new Requester() {
-            @Override
-            public boolean isConnected() {
-                return true;
-            }
-
-            @Override
-            public String chargedUser() {
-                return user;
-            }
-        };
+        return of(() -> true, () -> user, download -> download.thenApply(ended -> true));
     }
 
     static Requester of(
             BooleanSupplier isConnected,
             Function<CompletionStage<Void>, CompletionStage<Boolean>> awaitStore) {
+        return of(isConnected, () -> Shares.EXEMPT, awaitStore);
+    }
+
+    static Requester of(
+            BooleanSupplier isConnected,
+            Supplier<String> chargedUser,
+            Function<CompletionStage<Void>, CompletionStage<Boolean>> awaitStore) {
         return new Requester() {
             @Override
             public boolean isConnected() {
                 return isConnected.getAsBoolean();
+            }
+
+            @Override
+            public String chargedUser() {
+                return chargedUser.get();
             }
 
             @Override

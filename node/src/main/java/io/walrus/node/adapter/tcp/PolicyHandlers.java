@@ -4,6 +4,7 @@ import io.vertx.core.Context;
 import io.vertx.core.json.DecodeException;
 import io.walrus.internal.Policy;
 import io.walrus.node.operation.access.PolicyRequests;
+import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.protocol.Command;
@@ -30,7 +31,7 @@ final class PolicyHandlers {
 
     /** Call it on a worker. A malformed request throws. */
     static CompletionStage<Reply> answer(Command command, PolicyRequests requests) {
-        return run(command, requests).thenApply(PolicyHandlers::encode);
+        return run(command, requests).thenApply(ReplyCodecs::report);
     }
 
     private static CompletionStage<? extends Record> run(Command command, PolicyRequests requests) {
@@ -53,9 +54,5 @@ final class PolicyHandlers {
                     ErrorCode.BAD_REQUEST,
                     "expected a JSON object with the keys and types that the protocol defines for this request");
         }
-    }
-
-    private static Reply encode(Record reply) {
-        return new Reply.Json(JsonText.encode(ReportJson.write(reply)));
     }
 }

@@ -12,7 +12,6 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -172,6 +171,6 @@ public final class BackupHandlers implements VerbTable.Feature {
     }
 
     private static CompletionStage<Reply> json(CompletionStage<JsonObject> value) {
-        return value.thenApply(json -> new Reply.Json(JsonText.encode(json)));
+        return value.thenApply(ReplyCodecs::json);
     }
 }

@@ -21,7 +21,6 @@ import io.walrus.protocol.TopicName;
 import io.walrus.protocol.Verb;
 import java.util.EnumSet;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
@@ -155,22 +154,10 @@ public final class ClientRequests {
     }
 
     private Requester untilGrown(String topic, Requester requester) {
-        return new Requester() {
-            @Override
-            public boolean isConnected() {
-                return requester.isConnected() && partitionCount(topic) == 1;
-            }
-
-            @Override
-            public String chargedUser() {
-                return requester.chargedUser();
-            }
-
-            @Override
-            public CompletionStage<Boolean> awaitStore(CompletionStage<Void> download) {
-                return requester.awaitStore(download);
-            }
-        };
+        return Requester.of(
+                () -> requester.isConnected() && partitionCount(topic) == 1,
+                requester::chargedUser,
+                requester::awaitStore);
     }
 
     /**

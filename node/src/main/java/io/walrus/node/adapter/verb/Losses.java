@@ -14,6 +14,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.upgrade.Upgrades;
+import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.segment.AbandonedSegments;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -23,8 +24,6 @@ import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
 import io.walrus.report.MissingSegments;
-import io.walrus.report.ReportJson;
-import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -237,7 +236,7 @@ public final class Losses implements VerbTable.Feature {
                         lost.size(),
                         lost.stream().limit(LISTED_MAX).map(one -> row(view, one, byId)).toList(),
                         view.topic(TopicKind.TRANSACTIONS_TOPIC).isPresent());
-        return new Reply.Json(JsonText.encode(ReportJson.write(listing)));
+        return ReplyCodecs.report(listing);
     }
 
     private static MissingSegments.Segment row(

@@ -11,7 +11,6 @@ import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.text.JsonText;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -79,6 +78,6 @@ public final class NamedCursorHandlers implements VerbTable.Feature {
                         json.put(
                                 name,
                                 JsonObject.of("segment", at.segment(), "offset", at.offset())));
-        return new Reply.Json(JsonText.encode(json));
+        return ReplyCodecs.json(json);
     }
 }

@@ -101,10 +101,14 @@ public final class ReadHandlers implements VerbTable.Feature {
                                 it.offset(),
                                 bytes,
                                 it.reach()));
-        verbs.reads(PlacedRead.class, this::readPlaced, PlacedRead::maxBytes, PeerCalls::limited);
+        verbs.reads(
+                PlacedRead.class,
+                (topic, it, call) -> readPlaced(topic, it, Set.of(), call),
+                PlacedRead::maxBytes,
+                PeerCalls::limited);
         verbs.reads(
                 TransactionCommand.ReadPast.class,
-                this::readPast,
+                (topic, it, call) -> readPlaced(topic, it.read(), it.skipped(), call),
                 it -> it.read().maxBytes(),
                 (it, bytes) ->
                         new TransactionCommand.ReadPast(
@@ -147,14 +151,6 @@ public final class ReadHandlers implements VerbTable.Feature {
                 consecutive(EntryForm.RECORD, read.maxBytes()),
                 call,
                 ReadHandlers::reply);
-    }
-
-    private void readPlaced(TopicMetadata topic, PlacedRead read, Call<Reply> call) {
-        readPlaced(topic, read, Set.of(), call);
-    }
-
-    private void readPast(TopicMetadata topic, TransactionCommand.ReadPast past, Call<Reply> call) {
-        readPlaced(topic, past.read(), past.skipped(), call);
     }
 
     private void readPlaced(

@@ -4,9 +4,9 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.routing.Call;
+import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.routing.wait.Watches;
-import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.replica.ReplicaRequests;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
@@ -14,7 +14,6 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.text.JsonText;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -67,7 +66,7 @@ public final class ReplicaHandlers implements VerbTable.Feature {
         answer(
                 call,
                 replicas.fence(segment(topic, fence.segment()), fence.epoch()),
-                fenced -> new Reply.Json(JsonText.encode(fenced.toJson())));
+                fenced -> ReplyCodecs.json(fenced.toJson()));
     }
 
     private void copy(TopicMetadata topic, Command.Copy copy, Call<Reply> call) {
@@ -115,11 +114,8 @@ public final class ReplicaHandlers implements VerbTable.Feature {
     }
 
     /** Answers at once, also with a refusal that would otherwise be retried here. */
-    static <T> void answer(
+    private static <T> void answer(
             Call<Reply> call, CompletionStage<T> result, Function<T, Reply> encoder) {
-        result.thenApply(encoder)
-                .whenComplete(
-                        (reply, failure) ->
-                                call.complete(failure == null ? reply : Refusals.of(failure)));
+        call.finishWith(result.thenApply(encoder));
     }
 }

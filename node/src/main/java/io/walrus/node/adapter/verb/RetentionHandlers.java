@@ -18,7 +18,6 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import io.walrus.protocol.UsageCommand;
 import io.walrus.report.Excess;
-import io.walrus.text.JsonText;
 import java.util.concurrent.CompletionStage;
 
 /** Sets how much of a topic is kept, trims it, and reports what a rule would remove. */
@@ -90,7 +89,6 @@ public final class RetentionHandlers implements VerbTable.Feature {
     }
 
     private void sizes(TopicMetadata topic, Call<Reply> call) {
-        ReplicaHandlers.answer(
-                call, sizes.answer(topic), json -> new Reply.Json(JsonText.encode(json)));
+        call.finishWith(sizes.answer(topic).thenApply(ReplyCodecs::json));
     }
 }

@@ -3,6 +3,7 @@ package io.walrus.node.adapter.verb;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.segment.scrub.Scrubber;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
@@ -50,13 +51,13 @@ public final class ScrubHandlers implements VerbTable.Feature {
         }
         ScrubReport.Node own = scrubber.report();
         if (isPeer) {
-            return CompletableFuture.completedStage(json(own));
+            return CompletableFuture.completedStage(ReplyCodecs.report(own));
         }
         CompletionStage<ScrubReport.Node> here = CompletableFuture.completedStage(own);
         return Stages.<NodeMetadata, ScrubReport.Node>each(
                         metadata.view().nodes().values(),
                         node -> node.id() == own.id() ? here : ask(node, command))
-                .thenApply(rows -> json(new ScrubReport(rows)));
+                .thenApply(rows -> ReplyCodecs.report(new ScrubReport(rows)));
     }
 
     private CompletionStage<ScrubReport.Node> ask(NodeMetadata node, Command.Scrub command) {
@@ -73,9 +74,5 @@ public final class ScrubHandlers implements VerbTable.Feature {
         boolean isOlder = reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND;
         return ScrubReport.Node.unknown(
                 node, isOlder ? "it runs an earlier release, which cannot scrub" : DOWN);
-    }
-
-    private static Reply json(Record report) {
-        return new Reply.Json(JsonText.encode(ReportJson.write(report)));
     }
 }

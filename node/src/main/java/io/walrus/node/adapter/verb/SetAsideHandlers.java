@@ -5,6 +5,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SetAsideCopies;
@@ -17,9 +18,7 @@ import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.SetAsideRequest;
-import io.walrus.report.ReportJson;
 import io.walrus.report.SetAsideList;
-import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -47,12 +46,7 @@ public final class SetAsideHandlers implements VerbTable.Feature {
 
     /** Catches up first, so that entries which the cluster has just removed are not handed out. */
     CompletionStage<Reply> answer(SetAsideRequest command) {
-        return metadata.catchUp()
-                .thenCompose(
-                        isUpToDate ->
-                                isUpToDate
-                                        ? answer(metadata.view(), command)
-                                        : CompletableFuture.completedStage(Refusals.unreachable()));
+        return Refusals.caughtUp(metadata).thenCompose(current -> answer(metadata.view(), command));
     }
 
     private CompletionStage<Reply> answer(ClusterMetadata view, SetAsideRequest command) {
@@ -75,8 +69,7 @@ public final class SetAsideHandlers implements VerbTable.Feature {
                         .filter(one -> covers(topics, one.segment().topic().name()))
                         .toList();
         var rows = all.stream().skip(skipped).limit(LISTED_MAX).map(one -> row(view, one)).toList();
-        return new Reply.Json(
-                JsonText.encode(ReportJson.write(new SetAsideList(all.size(), rows))));
+        return ReplyCodecs.report(new SetAsideList(all.size(), rows));
     }
 
     private CompletionStage<Reply> read(ClusterMetadata view, SetAsideRequest.ReadSetAside read) {

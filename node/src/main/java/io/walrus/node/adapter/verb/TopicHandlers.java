@@ -17,7 +17,6 @@ import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
-import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -102,9 +101,7 @@ public final class TopicHandlers implements VerbTable.Feature {
                         user);
         return changes.admin()
                 .createEdited(topic)
-                .thenApply(
-                        matches ->
-                                new Reply.Json(JsonText.encode(JsonObject.of("matches", matches))));
+                .thenApply(matches -> ReplyCodecs.json(JsonObject.of("matches", matches)));
     }
 
     /** Replies when the next segment is open on its leader. An empty segment is kept. */

@@ -23,7 +23,6 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
 import io.walrus.report.PartitionStatus;
-import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -132,7 +131,7 @@ public final class TransactionHandlers implements VerbTable.Feature {
         return transactions
                 .abort(abort.number())
                 .thenApply(state -> JsonObject.of("state", state.name().toLowerCase(Locale.ROOT)))
-                .thenApply(json -> new Reply.Json(JsonText.encode(json)));
+                .thenApply(ReplyCodecs::json);
     }
 
     CompletionStage<PartitionStatus> status(TopicMetadata topic) {
@@ -184,14 +183,13 @@ public final class TransactionHandlers implements VerbTable.Feature {
     }
 
     private static Reply replyOf(TransactionalProducer producer, boolean isPending) {
-        return new Reply.Json(
-                JsonText.encode(
-                        JsonObject.of(
-                                "producer",
-                                producer.producerId(),
-                                "epoch",
-                                producer.epoch(),
-                                "pending",
-                                isPending)));
+        return ReplyCodecs.json(
+                JsonObject.of(
+                        "producer",
+                        producer.producerId(),
+                        "epoch",
+                        producer.epoch(),
+                        "pending",
+                        isPending));
     }
 }
