@@ -10,10 +10,8 @@ import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.internal.RightsProbe;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TopicRecord;
-import io.walrus.report.ServerReport;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,9 +25,6 @@ final class AddressWriter {
 
     /** Beyond this, the topics that exist are forgotten, and each costs one more request. */
     static final int TOPICS_MAX = 10_000;
-
-    /** A larger message might exceed the frame limit, which only the client and the node know. */
-    private static final int SMALL_BYTES_MAX = 64 << 10;
 
     private final WalrusClient client;
     private final int partitions;
@@ -86,21 +81,15 @@ final class AddressWriter {
         private final Promise<Void> exists = Promise.promise();
         private int waiting;
         private long waitingBytes;
-        private boolean isOpening;
 
         /** Whether the entries that waited for the topic were all passed to the client. */
         private volatile boolean isDrained;
 
         OpenTopic(String name) {
             this.name = name;
-        }
-
-        private void open() {
-            create().compose(done -> keys.check()).onComplete(done -> created(), exists::fail);
-        }
-
-        private Future<Void> create() {
-            return TopicCreation.topic(client, name, partitions, RightsProbe.toWrite(name));
+            TopicCreation.topic(client, name, partitions, RightsProbe.toWrite(name))
+                    .compose(done -> keys.check())
+                    .onComplete(done -> created(), exists::fail);
         }
 
         private synchronized void created() {
@@ -109,14 +98,6 @@ final class AddressWriter {
         }
 
         synchronized Future<Void> put(TopicRecord entry, @Nullable Context caller) {
-            if (!isOpening) {
-                isOpening = true;
-                isDrained = false;
-                if (entry.payload().length() > SMALL_BYTES_MAX) {
-                    return putBeforeCreating(entry, caller);
-                }
-                open();
-            }
             if (!exists.future().isComplete()) {
                 if (waiting == WAITING_MAX
                         || waitingBytes + entry.payload().length() > WAITING_BYTES_MAX) {
@@ -127,48 +108,6 @@ final class AddressWriter {
             }
             return exists.future()
                     .compose(done -> CallerContext.callFrom(caller, () -> append(entry)));
-        }
-
-        /** Sends the entry first, so that one that is too large leaves no empty topic. */
-        private Future<Void> putBeforeCreating(TopicRecord entry, @Nullable Context caller) {
-            Function<Void, Future<Void>> send =
-                    ready -> CallerContext.callFrom(caller, () -> append(entry));
-            Function<Throwable, Future<Void>> createIfMissing =
-                    failure ->
-                            isDeleted(failure)
-                                    ? createIfFits(entry).compose(send)
-                                    : Future.failedFuture(failure);
-            return keys.check()
-                    .compose(send)
-                    .recover(createIfMissing)
-                    .onComplete(stored -> created(), failure -> openIfAwaited());
-        }
-
-        /** The client can find a topic missing before the node has seen the size of the entry. */
-        private Future<Void> createIfFits(TopicRecord entry) {
-            int bytes = entry.payload().length();
-            return client.serverReport()
-                    .map(ServerReport::frameBytesMax)
-                    .otherwise(0)
-                    .compose(
-                            limit ->
-                                    0 < limit && limit < bytes ? tooLarge(limit, bytes) : create());
-        }
-
-        private static Future<Void> tooLarge(int limit, int bytes) {
-            String message =
-                    "a message must be at most %d bytes, got %d; raise the node's frameBytesMax"
-                            .formatted(limit, bytes);
-            return Future.failedFuture(WalrusClientException.notSent(Kind.INVALID, message, null));
-        }
-
-        private synchronized void openIfAwaited() {
-            if (waiting > 0) {
-                open();
-            } else {
-                isOpening = false;
-                isDrained = true;
-            }
         }
 
         private Future<Void> append(TopicRecord message) {

@@ -63,27 +63,6 @@ class DurableEventBusTest {
     }
 
     @Test
-    void oversizedMessageLeavesNoTopic() {
-        Future<Void> oversized = bus.send("orders", "x".repeat(2 << 20));
-        await().until(oversized::failed);
-
-        assertThat(NodeFixture.await(client.topics())).isEmpty();
-        NodeFixture.await(bus.send("orders", "small"));
-    }
-
-    @Test
-    void messagesStayBehindALargeFirstOneWhetherOrNotItFits() {
-        Future<Void> large = bus.send("fits", "x".repeat(100_000));
-        Future<Void> oversized = bus.send("exceeds", "x".repeat(2 << 20));
-
-        NodeFixture.await(Future.all(large, bus.send("fits", "a"), bus.send("exceeds", "b")));
-        await().until(oversized::failed);
-
-        assertThat(NodeFixture.await(client.get("fits")).orElseThrow().toString()).endsWith("x");
-        assertThat(NodeFixture.await(client.get("exceeds")).orElseThrow().toString()).endsWith("b");
-    }
-
-    @Test
     void whatWasSentWaitsForItsWorker() {
         var options = new DeliveryOptions().addHeader("tenant", "north");
         NodeFixture.await(bus.send("orders/new", new JsonObject().put("eggs", 2), options));
