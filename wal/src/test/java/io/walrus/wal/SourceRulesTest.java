@@ -86,7 +86,7 @@ class SourceRulesTest {
                 .haveModifier(PUBLIC)
                 .should()
                 .haveNameMatching(
-                        ".*\\.(Closeables|Disk|DiskFile|FullDisk|MappedRegion|Mappings|RealDisk|Shortage)")
+                        ".*\\.(Closeables|Disk|DiskFile|DiskFiles|FullDisk|MappedRegion|Mappings|RealDisk|Shortage)")
                 .check(PRODUCTION);
     }
 
