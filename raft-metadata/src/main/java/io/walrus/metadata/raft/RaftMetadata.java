@@ -15,6 +15,7 @@ import io.walrus.metadata.raft.lifecycle.StartChecks;
 import io.walrus.metadata.raft.lifecycle.StatusReader;
 import io.walrus.metadata.raft.storage.FormatVersions;
 import io.walrus.metadata.raft.transport.FreePort;
+import io.walrus.metadata.raft.transport.PortNames;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.SortedSet;
@@ -218,7 +219,7 @@ public final class RaftMetadata implements MetadataService {
      * otherwise it fails with {@link NodeRemovedException}.
      */
     public CompletionStage<Outcome> leave(int nodeId) {
-        return asMember(member -> member.requests.leave(nodeId));
+        return remove(PortNames.LEAVE, nodeId);
     }
 
     /**
@@ -227,7 +228,7 @@ public final class RaftMetadata implements MetadataService {
      * member. The check and the removal are atomic, so nothing can be written between them.
      */
     public CompletionStage<Outcome> retire(int nodeId) {
-        return asMember(member -> member.requests.retire(nodeId));
+        return remove(PortNames.RETIRE, nodeId);
     }
 
     /**
@@ -237,7 +238,7 @@ public final class RaftMetadata implements MetadataService {
      * being reassigned. It can be made on any other node.
      */
     public CompletionStage<Outcome> expel(int nodeId) {
-        return asMember(member -> member.requests.expel(nodeId));
+        return remove(PortNames.EXPEL, nodeId);
     }
 
     /**
@@ -246,11 +247,10 @@ public final class RaftMetadata implements MetadataService {
      * precedence.
      */
     public CompletionStage<Outcome> expelUnneeded(int nodeId) {
-        return asMember(member -> member.requests.expelUnneeded(nodeId));
+        return remove(PortNames.EXPEL_UNNEEDED, nodeId);
     }
 
-    private CompletionStage<Outcome> asMember(
-            Function<ClusterMember, CompletableFuture<Outcome>> ask) {
+    private CompletionStage<Outcome> remove(String how, int nodeId) {
         ClusterMember member = lifecycle.member();
         return member == null || lifecycle.isClosing()
                 ? CompletableFuture.completedStage(
@@ -258,7 +258,7 @@ public final class RaftMetadata implements MetadataService {
                                 RefusalCode.NOT_A_MEMBER,
                                 "a member of a cluster",
                                 "node " + lifecycle.options.nodeId()))
-                : onCallbackThread(ask.apply(member));
+                : onCallbackThread(member.requests.remove(how, nodeId));
     }
 
     /**

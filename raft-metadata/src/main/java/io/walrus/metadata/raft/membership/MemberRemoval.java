@@ -16,6 +16,7 @@ import io.walrus.metadata.raft.lease.LeaseGranter;
 import io.walrus.metadata.raft.replication.PublishedView;
 import io.walrus.metadata.raft.replication.RaftNode;
 import io.walrus.metadata.raft.replication.SingleThreadExecutor;
+import io.walrus.metadata.raft.transport.PortNames;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -54,47 +55,40 @@ public final class MemberRemoval {
         this.propose = propose;
     }
 
-    /** Removes a node from the members, then from the state; the outcome once both are done. */
-    CompletableFuture<Outcome> leave(int nodeId) {
-        return leave(nodeId, node -> new RemoveNode(node.id(), node.storeId()));
-    }
-
-    /** The same for a node that holds nothing that others do not have. */
-    CompletableFuture<Outcome> retire(int nodeId) {
-        return published
-                .view()
-                .node(nodeId)
-                .flatMap(this::neededForSealBecause)
-                .map(CompletableFuture::completedFuture)
-                .orElseGet(() -> leave(nodeId, node -> new RetireNode(node.id(), node.storeId())));
-    }
-
-    private CompletableFuture<Outcome> leave(
-            int nodeId, Function<NodeMetadata, MetadataCommand> command) {
+    /**
+     * Removes a node from the members, then from the state; the outcome once both are done.
+     *
+     * @param how the name of the request; {@code RETIRE} and {@code EXPEL_UNNEEDED} remove only a
+     *     node that holds nothing that others do not have
+     */
+    CompletableFuture<Outcome> remove(String how, int nodeId) {
         ClusterMetadata view = published.view();
-        Optional<NodeMetadata> node = view.node(nodeId);
-        if (node.isEmpty()) {
+        NodeMetadata node = view.nodes().get(nodeId);
+        if (node == null) {
             return CompletableFuture.completedFuture(new Outcome.Applied(view.version(), false));
         }
-        MetadataCommand remove = command.apply(node.get());
-        Optional<Outcome> refusal = checkLeave(view, nodeId, remove);
+        return switch (how) {
+            case PortNames.EXPEL -> expel(view, node, Optional::empty);
+            case PortNames.EXPEL_UNNEEDED -> expel(view, node, () -> neededBecause(node));
+            case PortNames.RETIRE -> retire(node);
+            default -> leave(node, new RemoveNode(nodeId, node.storeId()));
+        };
+    }
+
+    private CompletableFuture<Outcome> retire(NodeMetadata node) {
+        return neededForSealBecause(node)
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(() -> leave(node, new RetireNode(node.id(), node.storeId())));
+    }
+
+    private CompletableFuture<Outcome> leave(NodeMetadata node, MetadataCommand remove) {
+        Optional<Outcome> refusal = published.view().refusalOf(remove);
         if (refusal.isPresent()) {
             return CompletableFuture.completedFuture(refusal.get());
         }
-        return remove(node.get(), remove);
-    }
-
-    /** Removes a node that does not answer, for good; the outcome once it is out of all. */
-    CompletableFuture<Outcome> expel(int nodeId) {
-        return expel(nodeId, node -> Optional.empty());
-    }
-
-    /**
-     * The same for a node that holds nothing that others do not have. Whether it is alive is asked
-     * first: then it is no question whether it can be spared.
-     */
-    CompletableFuture<Outcome> expelUnneeded(int nodeId) {
-        return expel(nodeId, this::neededBecause);
+        return raftNode.voters().equals(List.of(node.raftName()))
+                ? refused(RefusalCode.NODE_IN_USE, "another voter", "it is the last one")
+                : start(node, remove);
     }
 
     /** What it wrote and nobody else has; a dead node writes nothing more. */
@@ -130,22 +124,18 @@ public final class MemberRemoval {
                                                 held.get(0).number())));
     }
 
+    /** Removes a node that is down. A live node is refused as such, even if it is also needed. */
     private CompletableFuture<Outcome> expel(
-            int nodeId, Function<NodeMetadata, Optional<Outcome>> whyNeeded) {
-        ClusterMetadata view = published.view();
-        Optional<NodeMetadata> node = view.node(nodeId);
-        if (node.isEmpty()) {
-            return CompletableFuture.completedFuture(new Outcome.Applied(view.version(), false));
-        }
-        boolean isOurselves = node.get().raftName().equals(raftNode.name());
-        if (isOurselves || leader.mayHold(nodeId)) {
+            ClusterMetadata view, NodeMetadata node, Supplier<Optional<Outcome>> whyNeeded) {
+        boolean isOurselves = node.raftName().equals(raftNode.name());
+        if (isOurselves || leader.mayHold(node.id())) {
             return refused(RefusalCode.NODE_ALIVE, "a node that is down", "it answers");
         }
-        MetadataCommand expel = new ExpelNode(nodeId, node.get().storeId());
-        Optional<Outcome> refusal = whyNeeded.apply(node.get()).or(() -> view.refusalOf(expel));
+        MetadataCommand expel = new ExpelNode(node.id(), node.storeId());
+        Optional<Outcome> refusal = whyNeeded.get().or(() -> view.refusalOf(expel));
         return refusal.isPresent()
                 ? CompletableFuture.completedFuture(refusal.get())
-                : remove(node.get(), expel);
+                : start(node, expel);
     }
 
     private static CompletableFuture<Outcome> refused(
@@ -153,7 +143,7 @@ public final class MemberRemoval {
         return CompletableFuture.completedFuture(new Outcome.Refused(code, expected, found));
     }
 
-    private CompletableFuture<Outcome> remove(NodeMetadata node, MetadataCommand remove) {
+    private CompletableFuture<Outcome> start(NodeMetadata node, MetadataCommand remove) {
         if (!removal.isDone()) {
             return refused(
                     RefusalCode.NO_LEADER, "one removal at a time", "another one in progress");
@@ -222,18 +212,5 @@ public final class MemberRemoval {
         }
         Status status = raftNode.transferTo(node.get().raftName());
         return status.isOk() ? Optional.empty() : Optional.of(status.getErrorMsg());
-    }
-
-    private Optional<Outcome> checkLeave(ClusterMetadata view, int nodeId, MetadataCommand remove) {
-        Optional<Outcome> refusal = view.refusalOf(remove);
-        if (refusal.isPresent()) {
-            return refusal;
-        }
-        boolean isLast = raftNode.voters().equals(List.of(view.nodes().get(nodeId).raftName()));
-        return isLast
-                ? Optional.of(
-                        new Outcome.Refused(
-                                RefusalCode.NODE_IN_USE, "another voter", "it is the last one"))
-                : Optional.empty();
     }
 }

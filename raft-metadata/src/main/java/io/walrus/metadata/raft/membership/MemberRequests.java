@@ -110,27 +110,8 @@ public final class MemberRequests {
         return new MetadataCommand.RegisterNode(node, "").featureLevel();
     }
 
-    /** Any thread. */
-    public CompletableFuture<Outcome> leave(int nodeId) {
-        return removal(PortNames.LEAVE, nodeId);
-    }
-
-    /** Any thread. */
-    public CompletableFuture<Outcome> retire(int nodeId) {
-        return removal(PortNames.RETIRE, nodeId);
-    }
-
-    /** Any thread. */
-    public CompletableFuture<Outcome> expel(int nodeId) {
-        return removal(PortNames.EXPEL, nodeId);
-    }
-
-    /** Any thread. */
-    public CompletableFuture<Outcome> expelUnneeded(int nodeId) {
-        return removal(PortNames.EXPEL_UNNEEDED, nodeId);
-    }
-
-    private CompletableFuture<Outcome> removal(String how, int nodeId) {
+    /** Removes a node in one of the ways in {@link #REMOVALS}. Any thread. */
+    public CompletableFuture<Outcome> remove(String how, int nodeId) {
         return pending.ask(
                 result -> removeHereOrThere(how, nodeId, result),
                 result -> result.complete(unknown(STOPPED)));
@@ -160,7 +141,7 @@ public final class MemberRequests {
         }
         PortMessages.LeaveRequest request =
                 codec.decode("leave", PortMessages.LeaveRequest.class, call.body());
-        removeHere(call.name(), request.nodeId())
+        removal.remove(call.name(), request.nodeId())
                 .whenComplete(
                         (outcome, failure) -> {
                             if (failure == null) {
@@ -208,18 +189,9 @@ public final class MemberRequests {
                         });
     }
 
-    private CompletableFuture<Outcome> removeHere(String how, int nodeId) {
-        return switch (how) {
-            case PortNames.EXPEL -> removal.expel(nodeId);
-            case PortNames.EXPEL_UNNEEDED -> removal.expelUnneeded(nodeId);
-            case PortNames.RETIRE -> removal.retire(nodeId);
-            default -> removal.leave(nodeId);
-        };
-    }
-
     private void removeHereOrThere(String how, int nodeId, CompletableFuture<Outcome> result) {
         if (raftNode.isLeader()) {
-            removeHere(how, nodeId)
+            removal.remove(how, nodeId)
                     .whenComplete((outcome, failure) -> tell(result, outcome, failure));
             return;
         }

@@ -1,15 +1,33 @@
 package io.walrus.metadata.raft.transport;
 
 /** One request that came in, to be answered once, from any thread. */
-public interface IncomingCall {
-    String name();
+public final class IncomingCall {
+    private final PortSession session;
+    private final PortFrame request;
 
-    byte[] body();
+    IncomingCall(PortSession session, PortFrame request) {
+        this.session = session;
+        this.request = request;
+    }
 
-    /** The connection it came on; the same object for all its calls. */
-    PortSession session();
+    public String name() {
+        return request.name();
+    }
 
-    void reply(String name, byte[] body);
+    public byte[] body() {
+        return request.body();
+    }
 
-    void fail(String message);
+    /** Returns the caller's address. */
+    String remote() {
+        return session.remote();
+    }
+
+    public void reply(String name, byte[] body) {
+        session.send(new PortFrame(PortFrame.REPLY, request.callId(), name, body));
+    }
+
+    public void fail(String message) {
+        session.send(PortFrame.failure(request.callId(), message));
+    }
 }

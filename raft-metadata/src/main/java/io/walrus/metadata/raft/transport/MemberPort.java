@@ -332,7 +332,7 @@ public final class MemberPort {
         } catch (RuntimeException | AssertionError e) {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "handling " + call.name() + " from " + call.session().remote() + " failed",
+                    "handling " + call.name() + " from " + call.remote() + " failed",
                     e);
             call.fail("failed: " + e);
         }

@@ -75,7 +75,7 @@ public final class PortRpcServer {
 
         @Override
         public String getRemoteAddress() {
-            return call.session().remote();
+            return call.remote();
         }
     }
 }

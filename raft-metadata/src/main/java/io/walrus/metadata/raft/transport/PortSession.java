@@ -248,7 +248,7 @@ final class PortSession {
             send(PortFrame.failure(frame.callId(), "only members may send " + frame.name()));
             return;
         }
-        requests.accept(new Call(frame));
+        requests.accept(new IncomingCall(this, frame));
     }
 
     private void reportRefusal(String reason) {
@@ -260,40 +260,7 @@ final class PortSession {
                 .onComplete(done -> socket.close());
     }
 
-    private void send(PortFrame frame) {
+    void send(PortFrame frame) {
         socket.write(frame.encoded());
-    }
-
-    private final class Call implements IncomingCall {
-        private final PortFrame request;
-
-        Call(PortFrame request) {
-            this.request = request;
-        }
-
-        @Override
-        public String name() {
-            return request.name();
-        }
-
-        @Override
-        public byte[] body() {
-            return request.body();
-        }
-
-        @Override
-        public PortSession session() {
-            return PortSession.this;
-        }
-
-        @Override
-        public void reply(String name, byte[] body) {
-            send(new PortFrame(PortFrame.REPLY, request.callId(), name, body));
-        }
-
-        @Override
-        public void fail(String message) {
-            send(PortFrame.failure(request.callId(), message));
-        }
     }
 }
