@@ -1,5 +1,7 @@
 package io.walrus.metadata;
 
+import static io.walrus.metadata.Commands.wrongState;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -105,9 +107,8 @@ public record ChangeAccess(
         for (Credential one : credentials) {
             if (one.conflictsWith(state.access())) {
                 boolean mustExist = one.userExists().orElseThrow();
-                return Commands.refused(
+                return wrongState(
                         state,
-                        RefusalCode.WRONG_STATE,
                         "%s user '%s'".formatted(mustExist ? "the" : "no", one.user()),
                         "that another request has %s it; check 'walrus user list'"
                                 .formatted(mustExist ? "deleted" : "created"));

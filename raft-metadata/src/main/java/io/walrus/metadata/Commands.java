@@ -23,6 +23,7 @@ import io.walrus.metadata.MetadataCommand.SetReads;
 import io.walrus.metadata.MetadataCommand.SetReplicas;
 import io.walrus.metadata.MetadataCommand.SetRetention;
 import io.walrus.metadata.MetadataCommand.UndrainNode;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -176,13 +177,13 @@ final class Commands {
                     state, compacted.change(), compacted.generation());
         }
         if (command instanceof RollOver rollOver) {
-            return SegmentCommands.rollOver(state, rollOver);
+            return SegmentCommands.rollOver(state, rollOver, List.of());
         }
         if (command instanceof BeginSeal begin) {
             return SegmentCommands.beginSeal(state, begin);
         }
         if (command instanceof CompleteSeal complete) {
-            return SegmentCommands.completeSeal(state, complete);
+            return SegmentCommands.completeSeal(state, complete, List.of());
         }
         if (command instanceof MetadataCommand.SealWithSize sized) {
             return SegmentCommands.recordSize(apply(state, sized.seal()), sized);
@@ -243,6 +244,10 @@ final class Commands {
             ClusterMetadata state, RefusalCode code, Object expected, Object found) {
         return new Transition(
                 state, new Outcome.Refused(code, String.valueOf(expected), String.valueOf(found)));
+    }
+
+    static Transition wrongState(ClusterMetadata state, Object expected, Object found) {
+        return refused(state, RefusalCode.WRONG_STATE, expected, found);
     }
 
     /** Like {@link #refused}, as the result of a check that is empty if it passes. */

@@ -1,5 +1,7 @@
 package io.walrus.metadata;
 
+import static io.walrus.metadata.Commands.wrongState;
+
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.CompactionCommand.BeginCompaction;
 import io.walrus.metadata.CompactionCommand.BeginRenumbering;
@@ -30,8 +32,7 @@ final class CompactionCommands {
                 || !(TopicSettings.isCompactionEnabled(topic.settings())
                         || isPartOfMerge(state, command)
                         || isRepair(state, topic, command))) {
-            return Commands.refused(
-                    state, RefusalCode.WRONG_STATE, "a topic with compaction", topic.name());
+            return wrongState(state, "a topic with compaction", topic.name());
         }
         if (command instanceof BeginRenumbering) {
             return passes.isRunning() && passes.generation() == command.generation()

@@ -1,5 +1,7 @@
 package io.walrus.metadata;
 
+import static io.walrus.metadata.Commands.wrongState;
+
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.DelegationCommand.CheckpointDelegation;
 import java.util.Optional;
@@ -16,9 +18,8 @@ final class DelegationCommands {
         }
         SegmentMetadata last = coordinator.lastSegment();
         if (last.number() != term.number() || last.state() != SegmentState.OPEN) {
-            return Commands.refused(
+            return wrongState(
                     state,
-                    RefusalCode.WRONG_STATE,
                     "segment " + term.number() + " open",
                     last.state() + " " + last.number());
         }
@@ -75,9 +76,8 @@ final class DelegationCommands {
         return Delegation.of(state, new Delegation.Cursor(topic, topicId, name))
                 .map(
                         found ->
-                                Commands.refused(
+                                wrongState(
                                         state,
-                                        RefusalCode.WRONG_STATE,
                                         "a cursor that is not delegated",
                                         "delegation " + found.number()));
     }

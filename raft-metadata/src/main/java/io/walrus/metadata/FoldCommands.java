@@ -1,5 +1,7 @@
 package io.walrus.metadata;
 
+import static io.walrus.metadata.Commands.wrongState;
+
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.FoldCommand.Fold;
 import io.walrus.metadata.FoldCommand.Output;
@@ -252,9 +254,5 @@ final class FoldCommands {
                 RefusalCode.WRONG_COUNT,
                 "pieces with exactly the entries of segment " + folded.number(),
                 "others");
-    }
-
-    private static Transition wrongState(ClusterMetadata state, String expected, String found) {
-        return Commands.refused(state, RefusalCode.WRONG_STATE, expected, found);
     }
 }

@@ -51,7 +51,7 @@ final class LossCommands {
             return topic;
         }
         if (!segment.holders(state).isEmpty()) {
-            return SegmentCommands.replaced(topic, segment.withLoss(Loss.TAIL), topic.cursor());
+            return SegmentCommands.replaced(topic, segment.withLoss(Loss.TAIL));
         }
         long count = segment.count().orElse(0);
         // Nobody follows an internal topic with GET or READ.
@@ -59,8 +59,8 @@ final class LossCommands {
         SegmentMetadata sealed =
                 segment.count().isPresent() ? segment : segment.sealed(0, List.of());
         TopicMetadata next =
-                SegmentCommands.replaced(
-                        topic, sealed.withLoss(loss), topic.cursor().within(number, count));
+                SegmentCommands.replaced(topic, sealed.withLoss(loss))
+                        .withCursor(topic.cursor().within(number, count));
         return number == topic.lastSegment().number()
                 ? SegmentCommands.opened(state, next, anyMembers(state, topic), false)
                 : next;

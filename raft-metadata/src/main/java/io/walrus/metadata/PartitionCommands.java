@@ -1,5 +1,7 @@
 package io.walrus.metadata;
 
+import static io.walrus.metadata.Commands.wrongState;
+
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.PartitionCommand.AddPartitions;
@@ -67,11 +69,7 @@ final class PartitionCommands {
             return Commands.unchanged(state);
         }
         if (topic.partitions() != command.from()) {
-            return Commands.refused(
-                    state,
-                    RefusalCode.WRONG_STATE,
-                    command.from() + " partitions",
-                    topic.partitions());
+            return wrongState(state, command.from() + " partitions", topic.partitions());
         }
         return check(state, topic.replicas(), command.placements())
                 .orElseGet(() -> Commands.changed(grown(state, topic, command.placements())));
@@ -117,14 +115,14 @@ final class PartitionCommands {
         return next;
     }
 
-    private static TopicMetadata begun(ClusterMetadata state, String name, Placement placement) {
+    static TopicMetadata begun(ClusterMetadata state, String name, Placement placement) {
         SegmentMetadata first =
                 SegmentCommands.open(
                         state, 1, OptionalLong.of(0), state.epochFloor() + 1, placement);
         return TopicMetadata.begun(name, state.version(), first);
     }
 
-    private static ClusterMetadata withNew(ClusterMetadata state, TopicMetadata topic) {
+    static ClusterMetadata withNew(ClusterMetadata state, TopicMetadata topic) {
         return state.withTopics(
                 ClusterMetadata.with(state.topics(), topic.name(), topic),
                 topic.firstSegment().leaderNode(),
@@ -202,9 +200,8 @@ final class PartitionCommands {
         }
         return checkpointed(topic) >= command.segment()
                 ? Commands.unchanged(state)
-                : Commands.refused(
+                : wrongState(
                         state,
-                        RefusalCode.WRONG_STATE,
                         "the producer checkpoint from which the patch was made",
                         "another one, of segment " + checkpointed(topic));
     }

@@ -1,5 +1,7 @@
 package io.walrus.metadata;
 
+import static io.walrus.metadata.Commands.wrongState;
+
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.OperationsCommand.BeginRestore;
@@ -26,11 +28,8 @@ final class RestoreCommands {
                     .orElseGet(() -> Commands.unchanged(state));
         }
         if (!state.topics().isEmpty()) {
-            return Commands.refused(
-                    state,
-                    RefusalCode.WRONG_STATE,
-                    "a cluster without topics",
-                    "the topic " + state.topics().firstKey());
+            return wrongState(
+                    state, "a cluster without topics", "the topic " + state.topics().firstKey());
         }
         var pending = new PendingRestore(command.backupId(), Collections.emptySortedMap());
         return Commands.changed(
@@ -55,8 +54,7 @@ final class RestoreCommands {
                 return TopicCommands.invalidName(state, topic);
             }
             if (state.topics().containsKey(topic)) {
-                return Commands.refused(
-                        state, RefusalCode.WRONG_STATE, "an unused name", "the topic " + topic);
+                return wrongState(state, "an unused name", "the topic " + topic);
             }
         }
         var reservation =
@@ -83,19 +81,14 @@ final class RestoreCommands {
         SortedMap<String, TopicMetadata> staged = pending.partitions();
         TopicMetadata part = command.partition();
         if (!pending.reserves(part.id()) || !pending.reserves(part.name())) {
-            return Commands.refused(
+            return wrongState(
                     state,
-                    RefusalCode.WRONG_STATE,
                     "a name and an id that the restore has reserved",
                     "%s with id %d".formatted(part.name(), part.id()));
         }
         // Two segments must never name the same object, because either would expire it.
         if (Tiering.copiesOf(List.of(part)).findAny().isPresent()) {
-            return Commands.refused(
-                    state,
-                    RefusalCode.WRONG_STATE,
-                    "only local segments",
-                    "a copy in an object store");
+            return wrongState(state, "only local segments", "a copy in an object store");
         }
         var segments = new ArrayList<SegmentMetadata>();
         TopicMetadata before = staged.get(part.name());
@@ -112,9 +105,8 @@ final class RestoreCommands {
         }
         segments.addAll(part.segments());
         if (part.id() > state.version() || !isChain(segments)) {
-            return Commands.refused(
+            return wrongState(
                     state,
-                    RefusalCode.WRONG_STATE,
                     "an id from the backup, and consecutive sealed segments followed by an open one",
                     "%s with id %d from segment %d"
                             .formatted(part.name(), part.id(), part.firstSegment().number()));
@@ -194,9 +186,8 @@ final class RestoreCommands {
                 .findFirst()
                 .map(
                         partition ->
-                                Commands.refused(
+                                wrongState(
                                         state,
-                                        RefusalCode.WRONG_STATE,
                                         "all partitions of " + partition.topicName(),
                                         "only some"));
     }
@@ -268,15 +259,13 @@ final class RestoreCommands {
 
     static Transition refuseCreation(ClusterMetadata state) {
         if (state.restore().orElseThrow().reservation().isPresent()) {
-            return Commands.refused(
+            return wrongState(
                     state,
-                    RefusalCode.WRONG_STATE,
                     "an unused name",
                     "an unfinished restore of this topic; wait for 'walrus restore', or abandon it with 'walrus restore --abort'");
         }
-        return Commands.refused(
+        return wrongState(
                 state,
-                RefusalCode.WRONG_STATE,
                 "a cluster that is in service",
                 "an unfinished restore; wait for 'walrus restore', or run it again if it was interrupted");
     }

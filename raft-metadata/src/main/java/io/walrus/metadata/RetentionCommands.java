@@ -1,5 +1,7 @@
 package io.walrus.metadata;
 
+import static io.walrus.metadata.Commands.wrongState;
+
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.MetadataCommand.RemoveSegments;
 import io.walrus.metadata.MetadataCommand.SetRetention;
@@ -48,7 +50,7 @@ final class RetentionCommands {
         RetentionRule rule = topic.retention().orElse(state.retention());
         boolean isTrimmed = topic.isBehind(topic.beginning(), before) && topic.trim().isPresent();
         if (!isTrimmed && !rule.equals(command.rule())) {
-            return Commands.refused(state, RefusalCode.WRONG_STATE, command.rule(), rule);
+            return wrongState(state, command.rule(), rule);
         }
         if (before > topic.lastSegment().number()) {
             return Commands.refused(
@@ -64,8 +66,7 @@ final class RetentionCommands {
                         .filter(segment -> !segment.mayBeRemovedUnsealed(state))
                         .findFirst();
         if (unsealed.isPresent()) {
-            return Commands.refused(
-                    state, RefusalCode.WRONG_STATE, SegmentState.SEALED, unsealed.get());
+            return wrongState(state, SegmentState.SEALED, unsealed.get());
         }
         Optional<Map.Entry<String, CursorPosition>> reader =
                 topic.namedCursors().entrySet().stream()

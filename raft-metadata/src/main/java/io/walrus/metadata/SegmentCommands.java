@@ -1,5 +1,7 @@
 package io.walrus.metadata;
 
+import static io.walrus.metadata.Commands.wrongState;
+
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.MetadataCommand.BeginSeal;
 import io.walrus.metadata.MetadataCommand.ChangeReplica;
@@ -23,10 +25,6 @@ import java.util.OptionalLong;
  */
 final class SegmentCommands {
     private SegmentCommands() {}
-
-    static Transition rollOver(ClusterMetadata state, RollOver command) {
-        return rollOver(state, command, List.of());
-    }
 
     /** By the leader while the segment is open, by anybody who has asked a quorum after that. */
     static Transition seal(ClusterMetadata state, SealReplicated command) {
@@ -56,8 +54,7 @@ final class SegmentCommands {
         return completeSeal(state, withoutLeader, command.holders());
     }
 
-    private static Transition rollOver(
-            ClusterMetadata state, RollOver command, List<Replica> holders) {
+    static Transition rollOver(ClusterMetadata state, RollOver command, List<Replica> holders) {
         TopicMetadata topic = state.topics().get(command.segment().topic());
         SegmentMetadata segment = state.segment(command.segment()).orElse(null);
         if (segment == null) {
@@ -74,8 +71,7 @@ final class SegmentCommands {
             return sealedBefore(state, segment, command.count());
         }
         if (segment.state() != SegmentState.OPEN) {
-            return Commands.refused(
-                    state, RefusalCode.WRONG_STATE, SegmentState.OPEN, segment.state());
+            return wrongState(state, SegmentState.OPEN, segment.state());
         }
         Optional<Transition> misplaced =
                 checkHolders(state, segment, holders)
@@ -83,8 +79,7 @@ final class SegmentCommands {
         if (misplaced.isPresent()) {
             return misplaced.get();
         }
-        TopicMetadata sealed =
-                replaced(topic, segment.sealed(command.count(), holders), topic.cursor());
+        TopicMetadata sealed = replaced(topic, segment.sealed(command.count(), holders));
         boolean isBusy = isOrdinaryRollover(state, segment, command);
         TopicMetadata next = opened(state, sealed, command.next(), isBusy);
         return withCursor(state, next, command.cursor(), command.count());
@@ -116,8 +111,7 @@ final class SegmentCommands {
             return staleEpoch(state, command.epoch(), segment);
         }
         if (segment.state() != SegmentState.OPEN) {
-            return Commands.refused(
-                    state, RefusalCode.WRONG_STATE, SegmentState.OPEN, segment.state());
+            return wrongState(state, SegmentState.OPEN, segment.state());
         }
         return interrupt(state, topic, command.next());
     }
@@ -135,8 +129,7 @@ final class SegmentCommands {
         if (misplaced.isPresent()) {
             return misplaced.get();
         }
-        TopicMetadata sealing =
-                replaced(topic, segment.sealing(segment.epoch() + 1), topic.cursor());
+        TopicMetadata sealing = replaced(topic, segment.sealing(segment.epoch() + 1));
         return Commands.changed(
                 state.withTopic(
                         next.map(placement -> opened(state, sealing, placement, false))
@@ -156,7 +149,7 @@ final class SegmentCommands {
         SegmentMetadata moved =
                 open(state, unused.number(), unused.baseOffset(), unused.epoch() + 1, next)
                         .withUnused(true);
-        return Commands.changed(state.withTopic(replaced(topic, moved, topic.cursor())));
+        return Commands.changed(state.withTopic(replaced(topic, moved)));
     }
 
     static Transition use(ClusterMetadata state, UseSegment command) {
@@ -169,22 +162,17 @@ final class SegmentCommands {
             return staleEpoch(state, command.epoch(), segment);
         }
         if (segment.state() != SegmentState.OPEN) {
-            return Commands.refused(
-                    state, RefusalCode.WRONG_STATE, SegmentState.OPEN, segment.state());
+            return wrongState(state, SegmentState.OPEN, segment.state());
         }
         return segment.isUnused() ? markUsed(state, topic) : Commands.unchanged(state);
     }
 
     static Transition markUsed(ClusterMetadata state, TopicMetadata topic) {
         SegmentMetadata used = topic.lastSegment().withUnused(false);
-        return Commands.changed(state.withTopic(replaced(topic, used, topic.cursor())));
+        return Commands.changed(state.withTopic(replaced(topic, used)));
     }
 
-    static Transition completeSeal(ClusterMetadata state, CompleteSeal command) {
-        return completeSeal(state, command, List.of());
-    }
-
-    private static Transition completeSeal(
+    static Transition completeSeal(
             ClusterMetadata state, CompleteSeal command, List<Replica> holders) {
         TopicMetadata topic = state.topics().get(command.segment().topic());
         SegmentMetadata segment = state.segment(command.segment()).orElse(null);
@@ -198,8 +186,7 @@ final class SegmentCommands {
             return sealedBefore(state, segment, command.count());
         }
         if (segment.state() != SegmentState.SEALING) {
-            return Commands.refused(
-                    state, RefusalCode.WRONG_STATE, SegmentState.SEALING, segment.state());
+            return wrongState(state, SegmentState.SEALING, segment.state());
         }
         if (segment.copies().stream().noneMatch(at -> at.storeId().equals(command.storeId()))) {
             return Commands.refused(
@@ -209,8 +196,7 @@ final class SegmentCommands {
         if (unheld.isPresent()) {
             return unheld.get();
         }
-        TopicMetadata sealed =
-                replaced(topic, segment.sealed(command.count(), holders), topic.cursor());
+        TopicMetadata sealed = replaced(topic, segment.sealed(command.count(), holders));
         boolean opensNext = sealed.lastSegment().state() == SegmentState.SEALED;
         if (opensNext) {
             Optional<Transition> misplaced =
@@ -325,9 +311,7 @@ final class SegmentCommands {
         }
         TopicMetadata topic = state.topics().get(command.segment().topic());
         return Commands.changed(
-                state.withTopic(
-                        replaced(
-                                topic, unmeasured.get().withSize(command.size()), topic.cursor())));
+                state.withTopic(replaced(topic, unmeasured.get().withSize(command.size()))));
     }
 
     /**
@@ -339,7 +323,7 @@ final class SegmentCommands {
         for (int at = 0; at < topic.indexUpTo(before); at++) {
             SegmentMetadata segment = counted.segments().get(at);
             if (segment.state() != SegmentState.SEALED) {
-                counted = replaced(counted, segment.sealed(0, List.of()), topic.cursor());
+                counted = replaced(counted, segment.sealed(0, List.of()));
             }
         }
         return counted;
@@ -398,15 +382,11 @@ final class SegmentCommands {
             return missing(state, command.segment(), topic);
         }
         if (segment.state() != SegmentState.SEALED) {
-            return Commands.refused(
-                    state, RefusalCode.WRONG_STATE, SegmentState.SEALED, segment.state());
+            return wrongState(state, SegmentState.SEALED, segment.state());
         }
         if (segment.generation() != generation) {
-            return Commands.refused(
-                    state,
-                    RefusalCode.WRONG_STATE,
-                    "generation " + generation,
-                    "generation " + segment.generation());
+            return wrongState(
+                    state, "generation " + generation, "generation " + segment.generation());
         }
         Replica replica = command.replica();
         if (segment.isAt(replica.node(), replica.storeId()) == command.holds()) {
@@ -414,8 +394,7 @@ final class SegmentCommands {
         }
         // Nodes may already be deleting their copies.
         if (segment.isOffloaded() && segment.isUploaded()) {
-            return Commands.refused(
-                    state, RefusalCode.WRONG_STATE, "a segment with replicas", "an offloaded one");
+            return wrongState(state, "a segment with replicas", "an offloaded one");
         }
         if (command.holds() && !replica.isIn(state)) {
             return Commands.refused(
@@ -433,7 +412,7 @@ final class SegmentCommands {
         if (command.holds()) {
             holders.add(replica);
         }
-        TopicMetadata next = replaced(topic, segment.heldBy(holders), topic.cursor());
+        TopicMetadata next = replaced(topic, segment.heldBy(holders));
         return Commands.changed(
                 state.withTopic(
                         segment.isGivenUp()
@@ -481,8 +460,7 @@ final class SegmentCommands {
     }
 
     /** The topic with one segment changed, and with the base offsets that became known by that. */
-    static TopicMetadata replaced(
-            TopicMetadata topic, SegmentMetadata changed, CursorPosition cursor) {
+    static TopicMetadata replaced(TopicMetadata topic, SegmentMetadata changed) {
         List<SegmentMetadata> segments = new ArrayList<>(topic.segments());
         int at = topic.indexUpTo(changed.number());
         segments.set(at, changed);
@@ -493,7 +471,7 @@ final class SegmentCommands {
             }
             segments.set(i, segments.get(i).startingAt(base));
         }
-        return topic.withSegments(segments).withCursor(cursor);
+        return topic.withSegments(segments);
     }
 
     private static Transition sealedBefore(
@@ -515,7 +493,7 @@ final class SegmentCommands {
 
     private static Transition missing(ClusterMetadata state, SegmentId id, TopicMetadata topic) {
         return topic == null
-                ? Commands.refused(state, RefusalCode.UNKNOWN_TOPIC, id.topic(), "no such topic")
+                ? TopicCommands.gone(state, id.topic())
                 : Commands.refused(
                         state,
                         RefusalCode.UNKNOWN_SEGMENT,

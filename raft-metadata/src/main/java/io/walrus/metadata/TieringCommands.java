@@ -1,5 +1,7 @@
 package io.walrus.metadata;
 
+import static io.walrus.metadata.Commands.wrongState;
+
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.Tiering.Garbage;
 import io.walrus.metadata.Tiering.Upload;
@@ -202,8 +204,7 @@ final class TieringCommands {
         SegmentMetadata next = offloadedIfUnheld(state, segment);
         return topic.segment(id.number()).orElseThrow().equals(next)
                 ? Commands.unchanged(state)
-                : Commands.changed(
-                        state.withTopic(SegmentCommands.replaced(topic, next, topic.cursor())));
+                : Commands.changed(state.withTopic(SegmentCommands.replaced(topic, next)));
     }
 
     /** Offloads the uploaded segments whose last holder has just left the cluster. */
@@ -297,9 +298,5 @@ final class TieringCommands {
 
     private static boolean hasKey(SegmentMetadata segment, String key) {
         return segment.remote().filter(copy -> copy.key().equals(key)).isPresent();
-    }
-
-    private static Transition wrongState(ClusterMetadata state, String expected, Object found) {
-        return Commands.refused(state, RefusalCode.WRONG_STATE, expected, found);
     }
 }

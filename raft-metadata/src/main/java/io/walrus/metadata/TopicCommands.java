@@ -1,5 +1,7 @@
 package io.walrus.metadata;
 
+import static io.walrus.metadata.Commands.wrongState;
+
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.MetadataCommand.CheckpointCursor;
 import io.walrus.metadata.MetadataCommand.CommitCursor;
@@ -9,7 +11,6 @@ import io.walrus.metadata.MetadataCommand.MoveCursor;
 import io.walrus.metadata.MetadataCommand.SetReads;
 import io.walrus.metadata.MetadataCommand.SetReplicas;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.stream.Collectors;
@@ -32,17 +33,8 @@ final class TopicCommands {
         if (misplaced.isPresent()) {
             return misplaced.get();
         }
-        SegmentMetadata first =
-                SegmentCommands.open(
-                        state, 1, OptionalLong.of(0), state.epochFloor() + 1, command.placement());
-        SortedMap<String, TopicMetadata> topics =
-                ClusterMetadata.with(
-                        state.topics(),
-                        command.name(),
-                        TopicMetadata.begun(command.name(), state.version(), first)
-                                .withReplicas(replicas));
-        return Commands.changed(
-                state.withTopics(topics, command.placement().leader(), state.epochFloor()));
+        TopicMetadata topic = PartitionCommands.begun(state, command.name(), command.placement());
+        return Commands.changed(PartitionCommands.withNew(state, topic.withReplicas(replicas)));
     }
 
     static Transition delete(ClusterMetadata state, DeleteTopic command) {
@@ -69,14 +61,12 @@ final class TopicCommands {
     static Transition checkpoint(ClusterMetadata state, CheckpointCursor command) {
         TopicMetadata topic = state.topics().get(command.segment().topic());
         if (topic == null) {
-            return Commands.refused(
-                    state, RefusalCode.UNKNOWN_TOPIC, command.segment().topic(), "no such topic");
+            return gone(state, command.segment().topic());
         }
         Optional<SegmentMetadata> open = topic.openSegment();
         if (open.isEmpty() || open.get().number() != command.segment().number()) {
-            return Commands.refused(
+            return wrongState(
                     state,
-                    RefusalCode.WRONG_STATE,
                     "segment " + command.segment().number() + " open",
                     topic.lastSegment().state() + " " + topic.lastSegment().number());
         }

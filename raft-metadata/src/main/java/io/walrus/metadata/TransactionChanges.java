@@ -1,5 +1,7 @@
 package io.walrus.metadata;
 
+import static io.walrus.metadata.Commands.wrongState;
+
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.TransactionChange.CarryTransactions;
 import io.walrus.metadata.TransactionChange.EndTransaction;
@@ -35,9 +37,8 @@ final class TransactionChanges {
             return Commands.unchanged(state);
         }
         if (source != carry.source()) {
-            return Commands.refused(
+            return wrongState(
                     state,
-                    RefusalCode.WRONG_STATE,
                     "the transactions of segment " + source,
                     "those of segment " + carry.source());
         }

@@ -149,9 +149,7 @@ final class FoldCommandsTest {
         state =
                 state.withTopic(
                         SegmentCommands.replaced(
-                                topic(),
-                                topic().firstSegment().withLoss(Loss.SKIPPED),
-                                topic().cursor()));
+                                topic(), topic().firstSegment().withLoss(Loss.SKIPPED)));
 
         applied(unfold(1, 2, 4, 5));
 

@@ -122,8 +122,7 @@ final class TieringCommandsTest {
                 state.view.withTopic(
                         SegmentCommands.replaced(
                                 state.topic("a"),
-                                state.row(FIRST).withRemote(manifest).withoutReplicas(),
-                                CursorPosition.START));
+                                state.row(FIRST).withRemote(manifest).withoutReplicas()));
 
         state.apply(new MarkCopy(FIRST, KEY, true), new GiveUpSegment(FIRST, id, true));
         assertThat(state.row(FIRST).isGivenUp()).isFalse();
