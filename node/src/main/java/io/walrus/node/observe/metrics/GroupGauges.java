@@ -27,7 +27,7 @@ final class GroupGauges {
                             GroupReport::redelivered,
                             MetricName.GROUP_DEAD_LETTERS,
                             GroupReport::deadLetters,
-                            MetricName.GROUP_OLDEST_AGE,
+                            MetricName.GROUP_OLDEST_AGE_SECONDS,
                             group -> group.oldestMillis() / MILLIS_PER_SECOND));
 
     private final Map<MetricName, GaugeRows> gauges = new EnumMap<>(MetricName.class);

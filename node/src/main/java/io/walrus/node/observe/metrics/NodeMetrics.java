@@ -17,8 +17,6 @@ import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.observe.status.ReaderLags;
 import io.walrus.node.storage.engine.AppendOutcome;
 import io.walrus.node.storage.engine.StorageObserver;
-import io.walrus.node.storage.remote.RemoteStore;
-import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.protocol.HealthCode;
@@ -98,39 +96,38 @@ public final class NodeMetrics implements StorageObserver {
         this.events = events;
         this.registry = registry;
         registry.config().commonTags("node", Integer.toString(status.facts().nodeId()));
-        append = timer(MetricName.APPEND);
-        sync = timer(MetricName.SYNC);
-        rollover = timer(MetricName.ROLLOVER);
-        rollovers = counter(MetricName.ROLLOVERS);
-        failed = counter(MetricName.APPENDS_FAILED);
-        fenced = counter(MetricName.FENCED_WRITES);
+        append = timer(MetricName.APPEND_SECONDS);
+        sync = timer(MetricName.SYNC_SECONDS);
+        rollover = timer(MetricName.ROLLOVER_SECONDS);
+        rollovers = counter(MetricName.ROLLOVERS_TOTAL);
+        failed = counter(MetricName.APPENDS_FAILED_TOTAL);
+        fenced = counter(MetricName.WRITES_FENCED_TOTAL);
         lags = new GaugeRows(registry, MetricName.CURSOR_LAG);
         kafkaLags = new GaugeRows(registry, MetricName.KAFKA_GROUP_LAG);
         kafkaPartitionLags = new GaugeRows(registry, MetricName.KAFKA_GROUP_PARTITION_LAG_MAX);
         groups = new GroupGauges(registry);
-        count(MetricName.APPENDED_ENTRIES, node -> entries.sum());
-        count(MetricName.REPEATED_ENTRIES, node -> repeats.sum());
-        count(MetricName.APPENDED_BYTES, node -> bytes.sum());
-        count(MetricName.FORWARDED_ENTRIES, NodeStatus::forwardedEntries);
-        count(MetricName.FORWARDED_REQUESTS, NodeStatus::forwardedQuestions);
+        count(MetricName.APPENDED_ENTRIES_TOTAL, node -> entries.sum());
+        count(MetricName.APPENDED_REPEATS_TOTAL, node -> repeats.sum());
+        count(MetricName.APPENDED_BYTES_TOTAL, node -> bytes.sum());
+        gauge(MetricName.UNSYNCED_AGE_SECONDS, node -> unsyncedAgeNanos() / NANOS_PER_SECOND);
+        registerDeclaredValues();
         registerHealth();
-        registerLog();
-        registerCompression();
-        registerCompaction();
-        registerTransactions();
-        registerCluster();
-        registerReplicas();
-        registerRebalancing();
-        registerScrubs();
-        registerTiering();
-        registerDoors();
         registerSecurity();
         registerMemory();
         registerLimits();
     }
 
+    private void registerDeclaredValues() {
+        for (MetricName name : MetricName.values()) {
+            if (name.type == MetricName.Type.COUNTER) {
+                name.value.ifPresent(value -> count(name, value));
+            } else {
+                name.value.ifPresent(value -> gauge(name, value));
+            }
+        }
+    }
+
     private void registerHealth() {
-        gauge(MetricName.FEATURE_LEVEL, node -> node.view().featureLevel());
         gauge(
                 MetricName.FEATURE_LEVEL_POSSIBLE,
                 node ->
@@ -155,135 +152,7 @@ public final class NodeMetrics implements StorageObserver {
         verdict = Optional.of(latest);
     }
 
-    private void registerLog() {
-        gauge(MetricName.UNSYNCED_AGE, node -> unsyncedAgeNanos() / NANOS_PER_SECOND);
-        gauge(MetricName.STORAGE_FAILED, node -> node.log().failed() ? 1 : 0);
-        gauge(MetricName.STREAMS, node -> node.log().topics());
-        gauge(MetricName.LOG_SIZE, node -> node.log().bytesOnDisk());
-        gauge(MetricName.DISK_FREE, node -> node.disk().free());
-        gauge(MetricName.RECOVERY, node -> node.recovery().took().toNanos() / NANOS_PER_SECOND);
-        gauge(
-                MetricName.RECOVERY_CUT,
-                node -> node.recovery().cuts().stream().mapToLong(cut -> cut.bytes()).sum());
-        gauge(MetricName.RECOVERY_DAMAGED, node -> node.recovery().damages().size());
-    }
-
-    private void registerCompression() {
-        gauge(MetricName.LOG_LOGICAL_SIZE, node -> node.log().bytesOnDisk() + savedBytes(node));
-        gauge(MetricName.COMPRESSION_PENDING, node -> node.packing().pendingSegments());
-        count(MetricName.COMPRESSION_INPUT, node -> node.packing().logicalBytes());
-        count(MetricName.COMPRESSION_OUTPUT, node -> node.packing().storedBytes());
-        count(MetricName.COMPRESSION_SKIPPED, node -> node.packing().incompressibleSegments());
-        count(MetricName.COMPRESSION_FAILURES, node -> node.packing().failures());
-    }
-
-    private void registerCompaction() {
-        count(MetricName.COMPACTION_PASSES, node -> node.compaction().passes());
-        count(MetricName.COMPACTION_FAILURES, node -> node.compaction().failedPasses());
-        count(MetricName.COMPACTION_REMOVED, node -> node.compaction().removedRecords());
-        count(MetricName.COMPACTION_READ, node -> node.compaction().readBytes());
-    }
-
-    private void registerTransactions() {
-        gauge(MetricName.TRANSACTIONS_UNFINISHED, node -> node.transactions().size());
-        gauge(
-                MetricName.TRANSACTION_OLDEST_AGE,
-                node ->
-                        node.transactions().stream()
-                                .mapToDouble(one -> one.ageMillis() / 1_000.0)
-                                .max()
-                                .orElse(0));
-    }
-
-    private static long savedBytes(NodeStatus node) {
-        DiskUsage disk = node.disks().get(node.facts().nodeId());
-        return disk == null ? 0 : disk.logicalBytes() - disk.storedBytes();
-    }
-
-    private void registerCluster() {
-        gauge(MetricName.LEASE_LEFT, node -> Math.max(0, node.leaseNanosLeft()) / NANOS_PER_SECOND);
-        gauge(MetricName.TOPICS, node -> node.topicCounts().topics());
-        gauge(MetricName.PARTITIONS, node -> node.topicCounts().partitions());
-        gauge(MetricName.LED_SEGMENTS, node -> node.topicCounts().ledBy(node.facts().nodeId()));
-        gauge(MetricName.NODES, node -> node.view().nodes().size());
-        gauge(MetricName.LIVE_NODES, node -> node.liveNodes().size());
-        gauge(MetricName.RAFT_LEADER, node -> node.raft().leader());
-        gauge(MetricName.RAFT_TERM, node -> node.raft().term());
-        gauge(MetricName.RAFT_LAST_INDEX, node -> node.raft().lastLogIndex());
-        gauge(MetricName.RAFT_APPLIED_INDEX, node -> node.raft().lastAppliedIndex());
-    }
-
-    private void registerReplicas() {
-        gauge(MetricName.SEGMENTS_WITH_TOO_FEW_REPLICAS, node -> node.replicaCounts().segments());
-        gauge(MetricName.MISSING_REPLICAS, node -> node.replicaCounts().replicas());
-        gauge(MetricName.LOST_SEGMENTS, node -> node.replicaCounts().lost());
-        gauge(MetricName.STALLED_SEGMENTS, node -> node.stalls().size());
-        gauge(MetricName.CLOCK_SKEW, node -> node.clockSkewMillis() / 1_000.0);
-        gauge(MetricName.COPIED_SEGMENTS, node -> node.copying().size());
-        gauge(
-                MetricName.ENTRIES_TO_COPY,
-                node ->
-                        node.copying().stream()
-                                .mapToLong(copy -> copy.entries() - copy.copied())
-                                .sum());
-        gauge(MetricName.REPLICATION_FACTOR, node -> node.view().replicationFactor());
-    }
-
-    private void registerRebalancing() {
-        gauge(
-                MetricName.DISK_NEARLY_FULL,
-                node -> node.view().traitsOf(node.facts().nodeId()).isNearlyFull() ? 1 : 0);
-        gauge(MetricName.MISPLACED_SEGMENTS, node -> node.rebalancing().misplacedSegments());
-        gauge(MetricName.REBALANCE_PENDING, node -> node.rebalancing().pendingBytes());
-        count(MetricName.REBALANCE_MOVED, node -> node.rebalancing().movedBytes());
-        count(MetricName.REBALANCE_MOVED_SEGMENTS, node -> node.rebalancing().movedSegments());
-        count(MetricName.REBALANCE_LEADER_TRANSFERS, node -> node.rebalancing().leaderTransfers());
-        count(MetricName.REBALANCE_DROPPED_REPLICAS, node -> node.rebalancing().droppedReplicas());
-    }
-
-    private void registerTiering() {
-        gauge(MetricName.TIERED_LOCAL, node -> node.topicCounts().tiers().localBytes());
-        gauge(MetricName.TIERED_REMOTE, node -> node.topicCounts().tiers().remoteBytes());
-        gauge(
-                MetricName.TIERED_PENDING_SEGMENTS,
-                node -> node.topicCounts().tiers().pendingSegments());
-        gauge(MetricName.TIERED_PENDING, node -> node.topicCounts().tiers().pendingBytes());
-        count(
-                MetricName.OBJECT_STORE_REQUESTS,
-                node -> node.remote().map(RemoteStore::requests).orElse(0L));
-        count(
-                MetricName.OBJECT_STORE_ERRORS,
-                node -> node.remote().map(RemoteStore::errors).orElse(0L));
-    }
-
-    private void registerScrubs() {
-        gauge(MetricName.SCRUB_AGE, node -> node.scrubs().ageMillis() / 1e3);
-        gauge(MetricName.SCRUB_OVERDUE, node -> node.scrubs().isOverdue() ? 1 : 0);
-        count(MetricName.SCRUB_READ, node -> node.scrubs().bytes());
-        count(MetricName.SCRUB_DAMAGED_SEGMENTS, node -> node.scrubs().damagedSegments());
-        count(MetricName.SCRUB_DAMAGED_OBJECTS, node -> node.scrubs().damagedObjects());
-    }
-
-    private void registerDoors() {
-        gauge(MetricName.CONNECTIONS, node -> node.clientConnections().open());
-        count(MetricName.CONNECTIONS_REFUSED, node -> node.clientConnections().refusals());
-        count(MetricName.CONNECTIONS_LATE, node -> node.clientConnections().lateOnes());
-        count(
-                MetricName.CONNECTIONS_THROTTLED,
-                node -> node.clientConnections().throttledNanos() / NANOS_PER_SECOND);
-        gauge(MetricName.HTTP_CONNECTIONS, node -> node.httpConnections().open());
-        count(MetricName.HTTP_CONNECTIONS_REFUSED, node -> node.httpConnections().refusals());
-        count(MetricName.HTTP_CONNECTIONS_LATE, node -> node.httpConnections().lateOnes());
-    }
-
     private void registerSecurity() {
-        gauge(
-                MetricName.CERTIFICATE_LEFT,
-                node ->
-                        node.security()
-                                .untilExpiry()
-                                .map(left -> (double) left.toSeconds())
-                                .orElse(Double.NaN));
         gauge(
                 MetricName.RELOAD_FAILED,
                 Tags.of("files", "tls"),
@@ -297,8 +166,14 @@ public final class NodeMetrics implements StorageObserver {
     private void registerMemory() {
         for (NodeMemory.Use use : NodeMemory.Use.values()) {
             Tags tags = Tags.of("use", use.name().toLowerCase(Locale.ROOT));
-            gauge(MetricName.MEMORY_LIMIT, tags, node -> node.memory().budget(use).limitBytes());
-            gauge(MetricName.MEMORY_USED, tags, node -> node.memory().budget(use).usedBytes());
+            gauge(
+                    MetricName.MEMORY_LIMIT_BYTES,
+                    tags,
+                    node -> node.memory().budget(use).limitBytes());
+            gauge(
+                    MetricName.MEMORY_USED_BYTES,
+                    tags,
+                    node -> node.memory().budget(use).usedBytes());
             gauge(MetricName.MEMORY_WAITING, tags, node -> node.memory().budget(use).waiting());
         }
     }
@@ -306,7 +181,7 @@ public final class NodeMetrics implements StorageObserver {
     private void registerLimits() {
         for (Limit limit : Limit.values()) {
             Tags tags = Tags.of("limit", limit.label());
-            gauge(MetricName.LIMIT_USED, tags, node -> node.usedRatio(limit));
+            gauge(MetricName.LIMIT_USED_RATIO, tags, node -> node.usedRatio(limit));
         }
     }
 
