@@ -10,50 +10,40 @@ import java.util.Locale;
  * The options of a node, one row for each. The configuration file, the flags with their help, the
  * environment variables, the messages and the table in the documentation are derived from it.
  *
- * <p>To add an option, write its row here, named like its key, because the name becomes the
- * environment variable, and add a component to {@code NodeOptions} and a field to its {@code
- * Draft}. If the row has a range, call {@link #check} in the constructor. Keep the constructor
- * without the new component for existing programs, and let it pass the default.
+ * <p>To add an option, write its row here. Its name becomes the environment variable and, in camel
+ * case, the key. Then add a component to {@code NodeOptions} and a field to its {@code Draft}. If
+ * the row has a range, call {@link #check} in the constructor. Keep the constructor without the new
+ * component for existing programs, and let it pass the default.
  */
 public enum NodeOption {
     NODE_ID(
-            row("nodeId", Kind.NUMBER, 1, "Unique id of this node in the cluster, 1 or higher")
+            row(Kind.NUMBER, 1, "Unique id of this node in the cluster, 1 or higher")
                     .range("node id", 1, Integer.MAX_VALUE, "1 or more")
                     .flag("ID", "--node-id")),
     DATA_DIR(
-            row(
-                            "dataDir",
-                            Kind.PATH,
-                            "./data",
-                            "Directory in which the node stores all of its files")
+            row(Kind.PATH, "./data", "Directory in which the node stores all of its files")
                     .flag("DIR", "--data-dir")),
     INSTANCE_KEY(
-            row(
-                    "instanceKey",
-                    Kind.TEXT,
-                    "",
-                    "Subdirectory to use when several nodes share one data directory")),
+            row(Kind.TEXT, "", "Subdirectory to use when several nodes share one data directory")),
     CLIENT_PORT(
-            row("clientPort", Kind.PORT, 8080, "Port to listen on for clients; 0 picks a free port")
+            row(Kind.PORT, 8080, "Port to listen on for clients; 0 picks a free port")
                     .portOrNone("client port")
                     .flag("PORT", "--client-port", "--port")),
     CLIENT_HOST(
-            row("clientHost", Kind.TEXT, "127.0.0.1", "Address to listen on for clients")
+            row(Kind.TEXT, "127.0.0.1", "Address to listen on for clients")
                     .flag("HOST", "--client-host")),
     HTTP_PORT(
             row(
-                            "httpPort",
                             Kind.PORT,
                             -1,
                             "Port for metrics, health checks and the console; 0 picks a free port")
                     .portOrNone("HTTP port")
                     .flag("PORT", "--http-port")),
     HTTP_HOST(
-            row("httpHost", Kind.TEXT, "127.0.0.1", "Address to listen on for HTTP")
+            row(Kind.TEXT, "127.0.0.1", "Address to listen on for HTTP")
                     .flag("HOST", "--http-host")),
     HTTP_TLS(
             row(
-                            "httpTls",
                             Kind.SWITCH,
                             false,
                             "Serve HTTPS on the HTTP port, using the client port's certificate")
@@ -61,49 +51,37 @@ public enum NodeOption {
                     .flag("", "--http-tls")),
     HTTP_CONNECTIONS_MAX(
             row(
-                    "httpConnectionsMax",
                     Kind.NUMBER,
                     256,
                     "Maximum number of open HTTP connections; additional ones get status"
                             + " 503 and are closed")),
     HTTP_REQUEST_MILLIS(
             row(
-                    "httpRequestMillis",
                     Kind.MILLIS,
                     120_000L,
                     "Maximum time to receive an HTTP request, or for a response to make"
                             + " no progress, before the connection is closed")),
     KAFKA_PORT(
             row(
-                            "kafkaPort",
                             Kind.PORT,
                             -1,
                             "Port to listen on for Kafka clients, usually 9092; 0 picks a free port")
                     .portOrNone("Kafka port")
                     .flag("PORT", "--kafka-port")),
     KAFKA_HOST(
-            row("kafkaHost", Kind.TEXT, "", "Address to listen on for Kafka clients")
+            row(Kind.TEXT, "", "Address to listen on for Kafka clients")
                     .unset("the client host")
                     .flag("HOST", "--kafka-host")),
     KAFKA_ADVERTISE(
-            row(
-                            "kafkaAdvertise",
-                            Kind.TEXT,
-                            "",
-                            "Address that Kafka clients use to reach this node")
+            row(Kind.TEXT, "", "Address that Kafka clients use to reach this node")
                     .unset("the Kafka host and port")
                     .flag("HOST[:PORT]", "--kafka-advertise")),
     KAFKA_AUTO_CREATE(
-            row(
-                            "kafkaAutoCreate",
-                            Kind.SWITCH,
-                            true,
-                            "Create a topic when a Kafka client first uses it")
+            row(Kind.SWITCH, true, "Create a topic when a Kafka client first uses it")
                     .unset("true")
                     .flag("true|false", "--kafka-auto-create")),
     KAFKA_PARTITIONS(
             row(
-                            "kafkaPartitions",
                             Kind.NUMBER,
                             1,
                             "Default number of partitions of a topic that a Kafka client creates")
@@ -111,7 +89,6 @@ public enum NodeOption {
                     .flag("N", "--kafka-partitions")),
     KAFKA_REBALANCE_DELAY_MILLIS(
             row(
-                            "kafkaRebalanceDelayMillis",
                             Kind.MILLIS,
                             0L,
                             "Time that an empty Kafka consumer group waits for more members before its first assignment")
@@ -119,14 +96,12 @@ public enum NodeOption {
                     .flag("MILLIS", "--kafka-rebalance-delay-millis")),
     LISTENERS(
             row(
-                            "listeners",
                             Kind.LIST,
                             List.of(),
                             "Additional listeners, each as a name followed by settings, such as 'outside host=10.0.0.5 client-port=8090 kafka-port=9094 logins=scram+oidc'")
                     .flag("LISTENER", "--listener")),
     LOGINS(
             row(
-                            "logins",
                             Kind.LIST,
                             List.of(),
                             "Login methods of the default listener: anonymous, token, password, scram, certificate or oidc")
@@ -134,7 +109,6 @@ public enum NodeOption {
                     .flag("METHOD", "--logins")),
     RAFT_PORT(
             row(
-                            "raftPort",
                             Kind.PORT,
                             6000,
                             "Port to listen on for Raft traffic from other nodes; 0 picks a free"
@@ -142,39 +116,25 @@ public enum NodeOption {
                     .range("raft port", 0, 65_535, "0 to 65535")
                     .flag("PORT", "--raft-port")),
     RAFT_HOST(
-            row(
-                            "raftHost",
-                            Kind.TEXT,
-                            "127.0.0.1",
-                            "Address to listen on for Raft traffic from other nodes")
+            row(Kind.TEXT, "127.0.0.1", "Address to listen on for Raft traffic from other nodes")
                     .flag("HOST", "--raft-host")),
     RAFT_ADVERTISE_HOST(
-            row(
-                            "raftAdvertiseHost",
-                            Kind.TEXT,
-                            "",
-                            "Address that other nodes use to reach this node's Raft port")
+            row(Kind.TEXT, "", "Address that other nodes use to reach this node's Raft port")
                     .unset("the Raft host and port")
                     .flag("HOST[:PORT]", "--raft-advertise-host")),
     RAFT_TLS(
             row(
-                            "raftTls",
                             Kind.TEXT,
                             "optional",
                             "TLS for Raft traffic, using the client port's certificate: off, optional"
                                     + " (wherever both nodes have a certificate) or required")
                     .flag("MODE", "--raft-tls")),
     CLIENT_ADVERTISE(
-            row(
-                            "clientAdvertise",
-                            Kind.TEXT,
-                            "",
-                            "Address that other nodes use to reach this node's client port")
+            row(Kind.TEXT, "", "Address that other nodes use to reach this node's client port")
                     .unset("the client host and port")
                     .flag("HOST:PORT", "--client-advertise")),
     JOIN(
             row(
-                            "join",
                             Kind.LIST,
                             List.of(),
                             "Raft addresses of members of the cluster to join; without this"
@@ -183,7 +143,6 @@ public enum NodeOption {
                     .flag("HOST:RAFTPORT", "--join", "--initial-peer")),
     BOOTSTRAP(
             row(
-                            "bootstrap",
                             Kind.SWITCH,
                             false,
                             "Let node 1 create the cluster if every node in the join list reports"
@@ -192,21 +151,18 @@ public enum NodeOption {
                     .flag("", "--bootstrap")),
     CLUSTER_SECRET(
             row(
-                    "clusterSecret",
                     Kind.TEXT,
                     "",
                     "Secret shared by all nodes of the cluster; required if tokens are"
                             + " used or the Raft host is not a loopback address")),
     ALLOW_INSECURE(
             row(
-                    "allowInsecure",
                     Kind.SWITCH,
                     false,
                     "Allow the Raft port to listen on a non-loopback address without a"
                             + " cluster secret")),
     FSYNC(
             row(
-                            "fsync",
                             Kind.TEXT,
                             "each",
                             "When entries are synced to disk: each (before they are"
@@ -216,19 +172,17 @@ public enum NodeOption {
                     .flag("POLICY", "--fsync")),
     STORAGE(
             row(
-                            "storage",
                             Kind.TEXT,
                             "auto",
                             "I/O backend of the log: mapped, channel, io-uring, or auto for the"
                                     + " fastest; 'walrus doctor' shows which are available")
                     .flag("BACKEND", "--storage")),
     TOPICS_MAX(
-            row("topicsMax", Kind.NUMBER, 100_000, "Maximum number of topics in the cluster")
+            row(Kind.NUMBER, 100_000, "Maximum number of topics in the cluster")
                     .range("topic limit", 1, Integer.MAX_VALUE, "1 topic or more")
                     .flag("N", "--topics-max")),
     READS(
             row(
-                            "reads",
                             Kind.TEXT,
                             "at-most-once",
                             "How GET behaves when a node dies: at-most-once (never repeats an"
@@ -239,18 +193,16 @@ public enum NodeOption {
                     .flag("RULE", "--reads")),
     TLS_CERT(
             row(
-                            "tlsCert",
                             Kind.PATH,
                             "",
                             "Certificate (PEM) for the client port, which then accepts only TLS"
                                     + " connections")
                     .flag("FILE", "--tls-cert")),
     TLS_KEY(
-            row("tlsKey", Kind.PATH, "", "Unencrypted private key (PEM) for the TLS certificate")
+            row(Kind.PATH, "", "Unencrypted private key (PEM) for the TLS certificate")
                     .flag("FILE", "--tls-key")),
     TLS_CA(
             row(
-                            "tlsCa",
                             Kind.PATH,
                             "",
                             "Certificate authority (PEM) for mutual TLS; clients and other nodes"
@@ -259,7 +211,6 @@ public enum NodeOption {
                     .flag("FILE", "--tls-ca")),
     TOKENS_FILE(
             row(
-                            "tokensFile",
                             Kind.PATH,
                             "",
                             "File of tokens that clients must authenticate with; it is reloaded"
@@ -268,39 +219,28 @@ public enum NodeOption {
                     .flag("FILE", "--tokens")),
     OIDC_ISSUER(
             row(
-                            "oidcIssuer",
                             Kind.TEXT,
                             "",
                             "Issuer of the OpenID Connect access tokens that clients may log in with; the node then requires logins")
                     .flag("URL", "--oidc-issuer")),
     OIDC_JWKS_URL(
-            row("oidcJwksUrl", Kind.TEXT, "", "Address of the OIDC provider's public keys")
+            row(Kind.TEXT, "", "Address of the OIDC provider's public keys")
                     .unset("discovered from the issuer")
                     .flag("URL", "--oidc-jwks-url")),
     OIDC_AUDIENCE(
-            row(
-                            "oidcAudience",
-                            Kind.TEXT,
-                            "",
-                            "Audience that an OIDC token must name; required with an issuer")
+            row(Kind.TEXT, "", "Audience that an OIDC token must name; required with an issuer")
                     .flag("NAME", "--oidc-audience")),
     OIDC_USER_CLAIM(
-            row(
-                            "oidcUserClaim",
-                            Kind.TEXT,
-                            "sub",
-                            "Claim of an OIDC token that contains the user name")
+            row(Kind.TEXT, "sub", "Claim of an OIDC token that contains the user name")
                     .flag("CLAIM", "--oidc-user-claim")),
     TLS_PRINCIPAL_RULES(
             row(
-                            "tlsPrincipalRules",
                             Kind.TEXT,
                             "DEFAULT",
                             "Rules that map a client certificate's subject to a user name, in the syntax of Kafka's ssl.principal.mapping.rules")
                     .flag("RULES", "--tls-principal-rules")),
     REPLICAS(
             row(
-                            "replicas",
                             Kind.NUMBER,
                             3,
                             "Number of nodes that store each segment, limited by the size of the"
@@ -310,7 +250,6 @@ public enum NodeOption {
                     .flag("N", "--replicas")),
     INITIAL_FEATURE_LEVEL(
             row(
-                            "initialFeatureLevel",
                             Kind.NUMBER,
                             0,
                             "Highest feature level at which a new cluster starts, where 0 is the newest;"
@@ -323,7 +262,6 @@ public enum NodeOption {
                     .flag("LEVEL", "--initial-feature-level")),
     ZONE(
             row(
-                            "zone",
                             Kind.TEXT,
                             "",
                             "Rack or availability zone of this node; replicas and voters are spread"
@@ -331,7 +269,6 @@ public enum NodeOption {
                     .flag("NAME", "--zone")),
     REBALANCE_RATE(
             row(
-                            "rebalanceRate",
                             Kind.BYTES,
                             32L << 20,
                             "Maximum amount of data per second that this node copies to rebalance"
@@ -340,7 +277,6 @@ public enum NodeOption {
                     .flag("SIZE", "--rebalance-rate")),
     COMPRESSION_RATE(
             row(
-                            "compressionRate",
                             Kind.BYTES,
                             32L << 20,
                             "Maximum amount of sealed data per second that this node compresses, or"
@@ -354,89 +290,64 @@ public enum NodeOption {
                     .flag("SIZE", "--compression-rate")),
     SCRUB_INTERVAL_MILLIS(
             row(
-                            "scrubIntervalMillis",
                             Kind.MILLIS,
                             Duration.ofDays(7).toMillis(),
                             "Time between two scrubs, which check this node's segments for damage; 0 scrubs only on request")
                     .flag("TIME", "--scrub-interval")),
     SCRUB_RATE(
             row(
-                            "scrubRate",
                             Kind.BYTES,
                             8L << 20,
                             "Maximum amount of data per second that a scrub reads on this node, or eight times as much while nothing is appended")
                     .flag("SIZE", "--scrub-rate")),
     OBJECT_STORE(
             row(
-                            "objectStore",
                             Kind.TEXT,
                             "",
                             "Location of the history of tiered topics: s3://BUCKET/PREFIX, or a directory that all nodes share")
                     .unset("the cluster's object store, if it has one")
                     .flag("LOCATION", "--object-store")),
     SEGMENT_ENTRIES_MAX(
-            row(
-                            "segmentEntriesMax",
-                            Kind.NUMBER,
-                            1_000_000L,
-                            "Number of entries at which a segment is rolled over")
+            row(Kind.NUMBER, 1_000_000L, "Number of entries at which a segment is rolled over")
                     .range("segment limit", 1, Long.MAX_VALUE, "1 entry or more")
                     .alias("WALRUS_MAX_SEGMENT_ENTRIES")),
     SEGMENT_BYTES_MAX(
-            row(
-                            "segmentBytesMax",
-                            Kind.BYTES,
-                            1L << 30,
-                            "Total payload size at which a segment is rolled over")
+            row(Kind.BYTES, 1L << 30, "Total payload size at which a segment is rolled over")
                     .range("segment limit", 1, Long.MAX_VALUE, "1 byte or more")
                     .alias("WALRUS_MAX_SEGMENT_BYTES")),
     MONITOR_MILLIS(
-            row(
-                            "monitorMillis",
-                            Kind.MILLIS,
-                            10_000L,
-                            "Interval between checks for segments to roll over or remove")
+            row(Kind.MILLIS, 10_000L, "Interval between checks for segments to roll over or remove")
                     .range("monitor interval", 10, Long.MAX_VALUE, "10 ms or more")
                     .alias("WALRUS_MONITOR_CHECK_MS")),
     RPC_TIMEOUT_MILLIS(
             row(
-                            "rpcTimeoutMillis",
                             Kind.MILLIS,
                             5_000L,
                             "Maximum time that a request waits for a leader or for a metadata"
                                     + " change to commit")
                     .range("RPC timeout", 1, Long.MAX_VALUE, "1 ms or more")
                     .alias("WALRUS_RPC_TIMEOUT_MS")),
-    FRAME_BYTES_MAX(
-            row(
-                    "frameBytesMax",
-                    Kind.BYTES,
-                    1 << 20,
-                    "Maximum size of a request; can be raised to 64 MiB")),
+    FRAME_BYTES_MAX(row(Kind.BYTES, 1 << 20, "Maximum size of a request; can be raised to 64 MiB")),
     CONNECTIONS_MAX(
             row(
-                    "connectionsMax",
                     Kind.NUMBER,
                     10_000,
                     "Maximum number of open client connections; additional ones get BUSY"
                             + " and are closed")),
     IN_FLIGHT_REQUESTS_MAX(
             row(
-                    "inFlightRequestsMax",
                     Kind.NUMBER,
                     10_000,
                     "Maximum number of unanswered requests per connection; at the limit,"
                             + " the node stops reading from the connection")),
     IN_FLIGHT_BYTES_MAX(
             row(
-                    "inFlightBytesMax",
                     Kind.BYTES,
                     16 << 20,
                     "Maximum total size of unanswered requests per connection; at the"
                             + " limit, the node stops reading from the connection")),
     MEMORY_BYTES_MAX(
             row(
-                            "memoryBytesMax",
                             Kind.BYTES,
                             0L,
                             "Total memory budget for the requests, replies and read-ahead of all"
@@ -449,25 +360,22 @@ public enum NodeOption {
                             "0 (derived from the heap) or more")),
     IDLE_MILLIS(
             row(
-                    "idleMillis",
                     Kind.MILLIS,
                     600_000L,
                     "Time after which an idle connection is closed; 0 disables the" + " timeout")),
     FRAME_MILLIS(
             row(
-                    "frameMillis",
                     Kind.MILLIS,
                     30_000L,
                     "Maximum time to receive a complete request before the connection is"
                             + " closed")),
     SLOW_READER_MILLIS(
             row(
-                    "slowReaderMillis",
                     Kind.MILLIS,
                     30_000L,
                     "Time after which a connection is closed if its client does not read"
                             + " replies")),
-    STORAGE_WORKERS(row("storageWorkers", Kind.NUMBER, 4, "Number of threads in the storage pool"));
+    STORAGE_WORKERS(row(Kind.NUMBER, 4, "Number of threads in the storage pool"));
 
     /** What a value is; numbers are of the default's type. */
     public enum Kind {
@@ -484,14 +392,23 @@ public enum NodeOption {
     }
 
     private final Row row;
+    private final String key;
 
     NodeOption(Row row) {
         this.row = row;
+        String[] words = name().toLowerCase(Locale.ROOT).split("_", -1);
+        var camelCase = new StringBuilder(words[0]);
+        for (int i = 1; i < words.length; i++) {
+            camelCase
+                    .append(Character.toUpperCase(words[i].charAt(0)))
+                    .append(words[i].substring(1));
+        }
+        this.key = camelCase.toString();
     }
 
     /** Its name in the JSON configuration and in {@code NodeOptions}. */
     public String key() {
-        return row.key;
+        return key;
     }
 
     public Kind kind() {
@@ -572,14 +489,12 @@ public enum NodeOption {
         }
     }
 
-    private static Row row(String key, Kind kind, Object byDefault, String text) {
-        return new Row(key, kind, byDefault, text);
+    private static Row row(Kind kind, Object byDefault, String text) {
+        return new Row(kind, byDefault, text);
     }
 
     /** Collects the cells of one row. */
     private static final class Row {
-
-        private final String key;
         private final Kind kind;
         private final Object byDefault;
         private final String text;
@@ -592,8 +507,7 @@ public enum NodeOption {
         private String valueLabel = "";
         private String alias = "";
 
-        Row(String key, Kind kind, Object byDefault, String text) {
-            this.key = key;
+        Row(Kind kind, Object byDefault, String text) {
             this.kind = kind;
             this.byDefault = byDefault;
             this.text = text;
