@@ -1,7 +1,6 @@
 package io.walrus.node.command;
 
 import io.vertx.core.Vertx;
-import io.walrus.cli.WalrusCommandLine;
 import io.walrus.internal.NativeLibraries;
 import io.walrus.metadata.raft.ClusterReplacedException;
 import io.walrus.metadata.raft.CopiedDirectoryException;
@@ -26,7 +25,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -77,19 +75,6 @@ class NodeCommand implements Callable<Integer> {
         this.out = out;
         this.err = err;
         this.explanation = explanation;
-    }
-
-    /** The command with those below it. */
-    static CommandLine withSubcommands(
-            Map<String, String> environment,
-            PrintStream out,
-            PrintStream err,
-            BiFunction<Throwable, NodeOptions, String> explanation) {
-        // Picocli calls the model transformer only of commands that have a CommandLine already.
-        var join = new CommandLine(new NodeJoinCommand(environment, out, err, explanation));
-        return WalrusCommandLine.withMemberCommands(
-                        new NodeCommand(environment, out, err, explanation))
-                .addSubcommand(join);
     }
 
     @Override

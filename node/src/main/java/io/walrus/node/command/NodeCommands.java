@@ -1,6 +1,7 @@
 package io.walrus.node.command;
 
 import io.walrus.cli.CliStreams;
+import io.walrus.cli.WalrusCommandLine;
 import io.walrus.cli.cluster.MemberCommands;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.command.demo.DemoCommand;
@@ -90,7 +91,11 @@ public final class NodeCommands {
             PrintStream out,
             PrintStream err,
             BiFunction<Throwable, NodeOptions, String> explanation) {
-        return NodeCommand.withSubcommands(environment, out, err, explanation)
+        // Picocli calls the model transformer only of commands that have a CommandLine already.
+        var join = new CommandLine(new NodeJoinCommand(environment, out, err, explanation));
+        return WalrusCommandLine.withMemberCommands(
+                        new NodeCommand(environment, out, err, explanation))
+                .addSubcommand(join)
                 .addSubcommand(new NodeRecoverCommand(out, err));
     }
 }

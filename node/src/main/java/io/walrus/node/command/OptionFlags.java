@@ -36,35 +36,15 @@ final class OptionFlags implements IModelTransformer {
                         .description(
                                 option.text()
                                         + (shown.isEmpty() ? "." : " (default: " + shown + ")."));
-        return switch (option.kind()) {
-            case SWITCH ->
-                    option.valueLabel().isEmpty()
-                            ? flag.type(Boolean.class).arity("0").build()
-                            : flag.type(Boolean.class)
-                                    .arity("1")
-                                    .paramLabel(option.valueLabel())
-                                    .build();
-            case LIST ->
-                    flag.type(List.class)
-                            .auxiliaryTypes(String.class)
-                            .splitRegex(",")
-                            .paramLabel(option.valueLabel())
-                            .build();
-            case BYTES ->
-                    flag.type(Long.class)
-                            .converters(OptionFlags::bytes)
-                            .paramLabel(option.valueLabel())
-                            .build();
-            case MILLIS ->
-                    flag.type(Long.class)
-                            .converters(OptionFlags::millis)
-                            .paramLabel(option.valueLabel())
-                            .build();
-            default ->
-                    flag.type(option.byDefault().getClass())
-                            .paramLabel(option.valueLabel())
-                            .build();
-        };
+        boolean hasValue = !option.valueLabel().isEmpty();
+        switch (option.kind()) {
+            case SWITCH -> flag.type(Boolean.class).arity(hasValue ? "1" : "0");
+            case LIST -> flag.type(List.class).auxiliaryTypes(String.class).splitRegex(",");
+            case BYTES -> flag.type(Long.class).converters(OptionFlags::bytes);
+            case MILLIS -> flag.type(Long.class).converters(OptionFlags::millis);
+            default -> flag.type(option.byDefault().getClass());
+        }
+        return hasValue ? flag.paramLabel(option.valueLabel()).build() : flag.build();
     }
 
     private static long bytes(String text) {

@@ -149,7 +149,7 @@ class EnvironmentTest {
     }
 
     private int run(Map<String, String> environment, String... flags) {
-        return NodeCommand.withSubcommands(
+        return NodeCommands.node(
                         environment,
                         new PrintStream(out, true, UTF_8),
                         new PrintStream(err, true, UTF_8),

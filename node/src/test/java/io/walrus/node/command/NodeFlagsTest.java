@@ -77,7 +77,7 @@ class NodeFlagsTest {
     private CommandLine node() {
         var output = new PrintStream(out, true, UTF_8);
         var errors = new PrintStream(err, true, UTF_8);
-        return NodeCommand.withSubcommands(
+        return NodeCommands.node(
                 Map.of(), output, errors, (failure, options) -> failure.getMessage());
     }
 }

@@ -16,7 +16,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -161,15 +160,12 @@ public final class GroupPages {
         return state(partition, group)
                 .thenCompose(
                         state ->
-                                offsetOf(partition, state)
+                                TopicPages.offsetOf(query, partition, placeOf(state))
                                         .thenApply(offset -> row(partition, group, state, offset)));
     }
 
-    private CompletionStage<Optional<Long>> offsetOf(
-            TopicMetadata partition, Optional<GroupReport> state) {
-        return state.map(known -> new CursorPosition(known.segment(), known.offset()))
-                .map(place -> TopicPages.offsetOf(query, partition, place))
-                .orElse(CompletableFuture.completedStage(Optional.empty()));
+    static Optional<CursorPosition> placeOf(Optional<GroupReport> state) {
+        return state.map(known -> new CursorPosition(known.segment(), known.offset()));
     }
 
     private PartitionRow row(
@@ -187,7 +183,7 @@ public final class GroupPages {
                 state.isPresent());
     }
 
-    private CompletionStage<Optional<GroupReport>> state(TopicMetadata partition, String group) {
+    CompletionStage<Optional<GroupReport>> state(TopicMetadata partition, String group) {
         return query.fetch(
                 stateTopic(partition, group).orElse(partition),
                 partition,

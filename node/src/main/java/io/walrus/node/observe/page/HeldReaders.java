@@ -2,7 +2,6 @@ package io.walrus.node.observe.page;
 
 import io.walrus.client.OffsetRange;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.ClientTopics;
@@ -118,24 +117,14 @@ final class HeldReaders {
         if (!query.isGroupVisible(name)) {
             return CompletableFuture.completedStage(List.of());
         }
-        TopicMetadata store =
-                query.view().topic(new GroupTopic(partition.id(), name).name()).orElse(partition);
-        return query.fetch(
-                        store,
-                        partition,
-                        "group %s of %s".formatted(name, ClientTopics.nameOf(partition)),
-                        plane -> plane.group(StoredTopic.of(partition), name))
-                .thenApply(
-                        report -> report.map(it -> new CursorPosition(it.segment(), it.offset())))
-                .thenCompose(place -> at(partition, "group", name, place));
+        return new GroupPages(query.view(), query)
+                .state(partition, name)
+                .thenCompose(state -> at(partition, "group", name, GroupPages.placeOf(state)));
     }
 
     private CompletionStage<List<Reader>> at(
             TopicMetadata partition, String kind, String name, Optional<CursorPosition> place) {
-        if (place.isEmpty()) {
-            return CompletableFuture.completedStage(List.of());
-        }
-        return TopicPages.offsetOf(query, partition, place.get())
+        return TopicPages.offsetOf(query, partition, place)
                 .thenApply(
                         offset ->
                                 offset.map(known -> new Reader(kind, name, known)).stream()

@@ -336,10 +336,7 @@ public final class TopicPages {
         TopicMetadata partition = cursor.partition();
 
         return placeOf(cursor)
-                .thenCompose(
-                        place ->
-                                place.map(known -> offsetOf(query, partition, known))
-                                        .orElse(CompletableFuture.completedStage(Optional.empty())))
+                .thenCompose(place -> offsetOf(query, partition, place))
                 .thenCombine(
                         entriesOf(partition), (offset, entries) -> row(cursor, offset, entries))
                 .thenCompose(counted -> counted);
@@ -402,16 +399,16 @@ public final class TopicPages {
                 plane -> plane.namedCursor(StoredTopic.of(partition), name));
     }
 
-    /** A cursor before the oldest entry continues there. */
+    /** A cursor before the oldest entry continues there. An unknown place has no offset. */
     static CompletionStage<Optional<Long>> offsetOf(
-            ClusterQuery query, TopicMetadata partition, CursorPosition place) {
-        if (place.compareTo(partition.beginning()) <= 0) {
-            return CompletableFuture.completedStage(Optional.of(partition.startOffset()));
+            ClusterQuery query, TopicMetadata partition, Optional<CursorPosition> place) {
+        if (place.isEmpty() || place.get().compareTo(partition.beginning()) <= 0) {
+            return CompletableFuture.completedStage(place.map(known -> partition.startOffset()));
         }
         return query.fetch(
                 partition,
                 "the offsets of " + ClientTopics.nameOf(partition),
-                plane -> plane.offsetOf(StoredTopic.of(partition), place));
+                plane -> plane.offsetOf(StoredTopic.of(partition), place.get()));
     }
 
     private CompletionStage<Optional<Long>> endOf(TopicMetadata partition) {

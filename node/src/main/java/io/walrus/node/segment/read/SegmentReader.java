@@ -81,14 +81,8 @@ public final class SegmentReader {
             return read(view, segment, known.get(), offset, isForwarded, sink);
         }
         // A reader may know a new segment before this node does.
-        return metadata.catchUp()
-                .thenCompose(
-                        isUpToDate -> {
-                            if (!isUpToDate) {
-                                throw Refusals.noQuorum();
-                            }
-                            return readAfterCatchUp(segment, offset, isForwarded, sink);
-                        });
+        return Refusals.caughtUp(metadata)
+                .thenCompose(current -> readAfterCatchUp(segment, offset, isForwarded, sink));
     }
 
     private CompletionStage<ReadResult> readAfterCatchUp(
@@ -171,12 +165,9 @@ public final class SegmentReader {
         if (isOpen || !topic.mayBeCompacted()) {
             return CONFIRMED;
         }
-        return metadata.catchUp()
+        return Refusals.caughtUp(metadata)
                 .thenAccept(
-                        isUpToDate -> {
-                            if (!isUpToDate) {
-                                throw Refusals.noQuorum();
-                            }
+                        current -> {
                             TopicMetadata now =
                                     StoredTopic.of(topic).knownIn(metadata.view()).orElse(topic);
                             if (!compactionAt(topic, place).equals(compactionAt(now, place))
