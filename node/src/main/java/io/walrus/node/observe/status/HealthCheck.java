@@ -151,7 +151,7 @@ public final class HealthCheck {
         var faults =
                 new ArrayList<>(
                         LocalFaults.of(self.id(), self.view(), parts.plane(), parts.store()));
-        faults.addAll(faultsOf(self.security(), self.id()));
+        faults.addAll(faultsOf(self.security()));
         if (lacksMemory) {
             faults.add(HealthReason.of(HealthCode.MEMORY_EXHAUSTED, self.id()));
         }
@@ -334,29 +334,17 @@ public final class HealthCheck {
                                 .formatted(segments, segments == 1 ? "" : "s"));
     }
 
-    private static List<HealthReason> faultsOf(SecurityState security, int node) {
+    private List<HealthReason> faultsOf(SecurityState security) {
         return Stream.of(
-                        security.invalidCertificate()
-                                .map(
-                                        why ->
-                                                HealthReason.of(
-                                                        HealthCode.CERTIFICATE_INVALID, node, why)),
-                        security.tlsProblem()
-                                .map(
-                                        why ->
-                                                HealthReason.of(
-                                                        HealthCode.TLS_NOT_RELOADED, node, why)),
-                        security.tokensProblem()
-                                .map(
-                                        why ->
-                                                HealthReason.of(
-                                                        HealthCode.TOKENS_NOT_RELOADED, node, why)),
-                        security.providerProblem()
-                                .map(
-                                        why ->
-                                                HealthReason.of(
-                                                        HealthCode.OIDC_PROVIDER_DOWN, node, why)))
+                        faultIf(security.invalidCertificate(), HealthCode.CERTIFICATE_INVALID),
+                        faultIf(security.tlsProblem(), HealthCode.TLS_NOT_RELOADED),
+                        faultIf(security.tokensProblem(), HealthCode.TOKENS_NOT_RELOADED),
+                        faultIf(security.providerProblem(), HealthCode.OIDC_PROVIDER_DOWN))
                 .flatMap(Optional::stream)
                 .toList();
+    }
+
+    private Optional<HealthReason> faultIf(Optional<String> problem, HealthCode code) {
+        return problem.map(why -> HealthReason.of(code, self.id(), why));
     }
 }
