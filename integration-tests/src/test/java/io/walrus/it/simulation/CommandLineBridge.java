@@ -29,7 +29,6 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -176,7 +175,7 @@ final class CommandLineBridge implements AutoCloseable {
         List<String> verbs = Stream.of(Verb.values()).map(Verb::name).toList();
         var server =
                 new NodeReports.Server("simulated", "", FrameParser.FRAME_BYTES_MAX, 0, 0, verbs);
-        return new NodeReports(server, status::view, status::raft, new OpenCounts(node), status);
+        return new NodeReports(server, status);
     }
 
     /** Implements only the few methods that those reports call. */
@@ -190,6 +189,12 @@ final class CommandLineBridge implements AutoCloseable {
                         switch (method.getName()) {
                             case "view" -> node.member().view();
                             case "raft" -> raft;
+                            case "openCounts" -> node.store().writers().openCounts();
+                            case "readableCount" ->
+                                    readableCount(
+                                            node,
+                                            (TopicMetadata) arguments[0],
+                                            (SegmentMetadata) arguments[1]);
                             case "liveNodes" -> live;
                             case "replicaCounts" -> node.health().replicaCounts();
                             case "lagging", "copying", "stalls" -> List.of();
@@ -202,18 +207,11 @@ final class CommandLineBridge implements AutoCloseable {
                         methods);
     }
 
-    private record OpenCounts(Node node) implements NodeReports.OpenCounts {
-        @Override
-        public OptionalLong of(TopicMetadata topic, SegmentMetadata segment) {
-            StoredSegment stored = StoredSegment.of(topic, segment.number());
-            return segment.leaderNode() == node.id()
-                    ? OptionalLong.of(node.store().reads().readableCount(stored))
-                    : OptionalLong.empty();
-        }
-
-        @Override
-        public LongSummaryStatistics all() {
-            return node.store().writers().openCounts();
-        }
+    private static OptionalLong readableCount(
+            Node node, TopicMetadata topic, SegmentMetadata segment) {
+        StoredSegment stored = StoredSegment.of(topic, segment.number());
+        return segment.leaderNode() == node.id()
+                ? OptionalLong.of(node.store().reads().readableCount(stored))
+                : OptionalLong.empty();
     }
 }

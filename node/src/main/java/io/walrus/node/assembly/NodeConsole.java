@@ -6,8 +6,6 @@ import io.vertx.core.ThreadingModel;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.internal.CommittedOffset;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.adapter.console.ConsoleVerticle;
 import io.walrus.node.adapter.spi.RequestParts;
@@ -20,7 +18,6 @@ import io.walrus.node.observe.metrics.NodeMetrics;
 import io.walrus.node.observe.page.ClusterQuery;
 import io.walrus.node.observe.page.HttpReports;
 import io.walrus.node.observe.page.NodeLoad;
-import io.walrus.node.observe.report.NodeReports;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.observe.status.ReaderLags;
 import io.walrus.node.operation.kafkagroup.KafkaGroup;
@@ -34,9 +31,7 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Scheduler;
 import io.walrus.text.HostPort;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
@@ -103,22 +98,10 @@ public final class NodeConsole {
                         source.plane().thenCompose(plane -> plane.lag(partition, entries, offset)));
     }
 
-    /** For STATE and METRICS, which are there without a console too. */
-    NodeReports.OpenCounts openCounts() {
-        return new NodeReports.OpenCounts() {
-            @Override
-            public OptionalLong of(TopicMetadata topic, SegmentMetadata segment) {
-                return status.readableCount(topic, segment);
-            }
-
-            @Override
-            public LongSummaryStatistics all() {
-                return wiring.store().writers().openCounts();
-            }
-        };
-    }
-
-    /** Likewise; call it every {@link DiskForecast#SAMPLE_MILLIS}. It may block. */
+    /**
+     * For the disk forecast of METRICS, which works without a console too. Call it every {@link
+     * DiskForecast#SAMPLE_MILLIS}. It may block.
+     */
     void sampleDisk() {
         status.sampleDisk();
     }

@@ -529,12 +529,7 @@ public final class NodeWiring {
                 new ProtocolVerticle.Services(
                         plane.requests().dataPlane(),
                         plane.verbs(),
-                        new NodeReports(
-                                server(),
-                                metadata::view,
-                                metadata::status,
-                                console.openCounts(),
-                                console.status()),
+                        new NodeReports(server(), console.status()),
                         console.queries(),
                         membership,
                         access,

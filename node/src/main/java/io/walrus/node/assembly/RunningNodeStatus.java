@@ -50,6 +50,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -369,6 +370,11 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
                                 .reads()
                                 .readableCount(stored(topic).segment(segment.number())))
                 : OptionalLong.empty();
+    }
+
+    @Override
+    public LongSummaryStatistics openCounts() {
+        return wiring.store().writers().openCounts();
     }
 
     @Override

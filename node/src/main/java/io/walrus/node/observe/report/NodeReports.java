@@ -4,7 +4,6 @@ import io.vertx.core.json.JsonArray;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.observe.ClientTopics;
@@ -22,11 +21,9 @@ import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
  * The reports of a node, each made anew from the newest views. Any thread; no I/O.
@@ -56,57 +53,29 @@ public final class NodeReports {
             List<String> verbs) {}
 
     private final Server server;
-    private final Supplier<ClusterMetadata> view;
-    private final Supplier<RaftStatus> raft;
-    private final OpenCounts counts;
     private final NodeStatus status;
     private final ReplicaReports replicas;
     private final String listener;
 
-    /** How many entries open segments have so far: their leader alone knows. */
-    public interface OpenCounts {
-        /** Entries that may be read; empty where another node leads it. */
-        OptionalLong of(TopicMetadata topic, SegmentMetadata segment);
-
-        /** Of all that this node leads, without a look at all topics: METRICS is asked often. */
-        LongSummaryStatistics all();
+    public NodeReports(Server server, NodeStatus status) {
+        this(server, status, "");
     }
 
-    public NodeReports(
-            Server server,
-            Supplier<ClusterMetadata> view,
-            Supplier<RaftStatus> raft,
-            OpenCounts counts,
-            NodeStatus status) {
-        this(server, view, raft, counts, status, "");
-    }
-
-    private NodeReports(
-            Server server,
-            Supplier<ClusterMetadata> view,
-            Supplier<RaftStatus> raft,
-            OpenCounts counts,
-            NodeStatus status,
-            String listener) {
+    private NodeReports(Server server, NodeStatus status, String listener) {
         this.listener = listener;
         this.server = server;
-        this.view = view;
-        this.raft = raft;
-        this.counts = counts;
         this.status = status;
         this.replicas = new ReplicaReports(status);
     }
 
     /** Returns reports that contain only the addresses of a listener. */
     public NodeReports on(String name) {
-        return name.equals(listener)
-                ? this
-                : new NodeReports(server, view, raft, counts, status, name);
+        return name.equals(listener) ? this : new NodeReports(server, status, name);
     }
 
     /** See {@link ListenerView#translate}. */
     public String translate(String message) {
-        return new ListenerView(view.get(), listener).translate(message);
+        return new ListenerView(status.view(), listener).translate(message);
     }
 
     public Server server() {
@@ -118,22 +87,22 @@ public final class NodeReports {
      * For a whole topic, it describes partition 0 and lists all partitions if there are several.
      */
     public Optional<String> state(String name) {
-        ClusterMetadata now = view.get();
+        ClusterMetadata now = status.view();
         return now.topic(Partition.of(name).storedName())
-                .map(topic -> new StateReport(now, topic).build(name, counts, status))
+                .map(topic -> new StateReport(now, topic).build(name, status))
                 .map(state -> JsonText.encode(ReportJson.write(state)));
     }
 
     /** How the cluster stands, as this node knows it. */
     public String metrics() {
-        RaftStatus own = raft.get();
-        ClusterMetadata now = view.get();
+        RaftStatus own = status.raft();
+        ClusterMetadata now = status.view();
         var replication = new TreeMap<Integer, LogIndex>();
         own.replicatedIndex().forEach((node, index) -> replication.put(node, new LogIndex(index)));
         var nodes = new TreeMap<Integer, MetricsReport.Member>();
         now.nodes().forEach((id, node) -> nodes.put(id, address(now, node, own)));
         var membership = new MetricsReport.Membership(List.of(List.copyOf(own.voters())), nodes);
-        LongSummaryStatistics open = counts.all();
+        LongSummaryStatistics open = status.openCounts();
         var metrics =
                 new MetricsReport(
                         own.nodeId(),
@@ -184,7 +153,7 @@ public final class NodeReports {
             partitions = all.partitions();
         } else {
             List<TopicMetadata> shown =
-                    ClientTopics.of(view.get()).filter(one -> visible.test(one.name())).toList();
+                    ClientTopics.of(status.view()).filter(one -> visible.test(one.name())).toList();
             topics = shown.size();
             partitions = shown.stream().mapToLong(TopicMetadata::partitions).sum();
         }
@@ -194,7 +163,7 @@ public final class NodeReports {
 
     /** Whether the topics are too numerous for a report to be built on an event loop. */
     public boolean takeLong() {
-        return takeLong(view.get());
+        return takeLong(status.view());
     }
 
     /** The same for a given view. */
@@ -215,11 +184,7 @@ public final class NodeReports {
     /** The names of all topics that the asker may know of, sorted, as a JSON array. */
     public String topics(Predicate<String> visible) {
         var names = new JsonArray();
-        view.get().topics().values().stream()
-                .filter(topic -> topic.partition() == 0 && !topic.isInternal())
-                .map(TopicMetadata::name)
-                .filter(visible)
-                .forEach(names::add);
+        ClientTopics.of(status.view()).map(TopicMetadata::name).filter(visible).forEach(names::add);
         return JsonText.encode(names);
     }
 
@@ -229,12 +194,12 @@ public final class NodeReports {
                 new ServerReport(
                         "walrus",
                         server.version(),
-                        raft.get().nodeId(),
+                        status.raft().nodeId(),
                         isPeer ? Optional.of(server.storeId()) : Optional.empty(),
                         server.frameBytesMax(),
                         server.frameMarginBytes(),
                         server.recordBytesMax(),
-                        view.get().featureLevel() >= FeatureLevel.RECORDS,
+                        status.view().featureLevel() >= FeatureLevel.RECORDS,
                         wantsToken,
                         server.verbs(),
                         List.of("FOR"),

@@ -29,13 +29,12 @@ record StateReport(ClusterMetadata view, TopicMetadata topic) {
     static final int COUNTED_SEGMENTS_MAX = 100_000;
 
     /** The name is the one that the client asked for, which may stand for the whole topic. */
-    TopicState build(String name, NodeReports.OpenCounts counts, NodeStatus status) {
+    TopicState build(String name, NodeStatus status) {
         TopicMetadata listed = topic.unmerged(one -> isRun(one) && !isFolded(one));
-        return new StateReport(view, listed).build(name, counts, status, this);
+        return new StateReport(view, listed).build(name, status, this);
     }
 
-    private TopicState build(
-            String name, NodeReports.OpenCounts counts, NodeStatus status, StateReport stored) {
+    private TopicState build(String name, NodeStatus status, StateReport stored) {
         var live = new LiveReplicas(view, status);
         String compaction = TopicSettings.awaitsOptIn(topic.settings()) ? "awaits_opt_in" : "on";
         return new TopicState(
@@ -45,7 +44,7 @@ record StateReport(ClusterMetadata view, TopicMetadata topic) {
                 topic.lastSegment().leaderNode(),
                 topic.sealedEndOffset(),
                 topic.openSegment()
-                        .map(open -> counts.of(topic, open))
+                        .map(open -> status.readableCount(topic, open))
                         .orElse(OptionalLong.empty()),
                 sealedCounts(),
                 bySegment(

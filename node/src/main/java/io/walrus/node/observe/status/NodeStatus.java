@@ -29,6 +29,7 @@ import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
 import java.time.Duration;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -200,6 +201,12 @@ public interface NodeStatus {
 
     /** Entries of a segment that may be read here; empty if this node does not lead it. */
     OptionalLong readableCount(TopicMetadata topic, SegmentMetadata segment);
+
+    /**
+     * The entry counts of the open segments that this node leads. It does not scan all topics,
+     * because METRICS is frequent.
+     */
+    LongSummaryStatistics openCounts();
 
     /** The shared cursor of a topic as this node's store keeps it. */
     CompletionStage<CursorPosition> cursor(TopicMetadata topic);

@@ -19,6 +19,7 @@ import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
 import java.time.Duration;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -167,6 +168,11 @@ public final class FakeNodeStatus implements NodeStatus {
     @Override
     public OptionalLong readableCount(TopicMetadata topic, SegmentMetadata segment) {
         return OptionalLong.empty();
+    }
+
+    @Override
+    public LongSummaryStatistics openCounts() {
+        return new LongSummaryStatistics();
     }
 
     @Override

@@ -9,8 +9,6 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.observe.event.EventLog;
 import io.walrus.node.observe.health.FakeNodeStatus;
 import io.walrus.node.observe.metrics.NodeMetrics;
@@ -21,8 +19,6 @@ import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Stalls;
 import java.util.List;
-import java.util.LongSummaryStatistics;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -51,22 +47,7 @@ class ReplicaReportsTest {
                                     CompletableFuture.completedStage(entries.lagAt(offset))),
                     () -> 0);
     private final NodeReports reports =
-            new NodeReports(
-                    new NodeReports.Server("0", "store", 1, 0, 0, List.of()),
-                    status::view,
-                    status::raft,
-                    new NodeReports.OpenCounts() {
-                        @Override
-                        public OptionalLong of(TopicMetadata topic, SegmentMetadata segment) {
-                            return OptionalLong.empty();
-                        }
-
-                        @Override
-                        public LongSummaryStatistics all() {
-                            return new LongSummaryStatistics();
-                        }
-                    },
-                    status);
+            new NodeReports(new NodeReports.Server("0", "store", 1, 0, 0, List.of()), status);
 
     @Test
     void stalledWorkIsReportedAndCounted() throws JsonProcessingException {

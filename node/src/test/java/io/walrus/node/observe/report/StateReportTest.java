@@ -19,7 +19,6 @@ import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -76,8 +75,7 @@ final class StateReportTest {
                         CursorPosition.START,
                         new TreeMap<>(Map.of("slow", CURSOR)),
                         ReadRule.AS_NODE);
-        return new StateReport(ClusterMetadata.EMPTY, topic)
-                .build("t", new LedElsewhere(), new FakeNodeStatus());
+        return new StateReport(ClusterMetadata.EMPTY, topic).build("t", new FakeNodeStatus());
     }
 
     /** Returns a folded segment, or else the open one. */
@@ -101,17 +99,5 @@ final class StateReportTest {
                         one ->
                                 new RemoteCopy(
                                         "key", true, 1, 1, one.records(), 0, List.of(), false)));
-    }
-
-    private static final class LedElsewhere implements NodeReports.OpenCounts {
-        @Override
-        public OptionalLong of(TopicMetadata topic, SegmentMetadata segment) {
-            return OptionalLong.empty();
-        }
-
-        @Override
-        public LongSummaryStatistics all() {
-            return new LongSummaryStatistics();
-        }
     }
 }
