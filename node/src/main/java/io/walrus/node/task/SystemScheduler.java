@@ -2,6 +2,7 @@ package io.walrus.node.task;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -74,6 +75,9 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
     private static void run(Runnable work) {
         try {
             work.run();
+        } catch (RejectedExecutionException stopped) {
+            // The timers outlive the event loops and workers of a node that stops.
+            LOG.log(System.Logger.Level.DEBUG, "a timer task found its executor stopped", stopped);
         } catch (RuntimeException | Error thrown) {
             OutOfMemory.check(thrown);
             LOG.log(System.Logger.Level.ERROR, "a timer task failed", thrown);
