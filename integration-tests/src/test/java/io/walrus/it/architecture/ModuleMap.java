@@ -84,7 +84,7 @@ final class ModuleMap {
             node.security           : metadata.raft.storage node node.options node.security.access node.security.tls node.task
             node.storage.directory  : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
             node.storage.format     : internal metadata metadata.lease node.task protocol wal
-            node.storage.remote     : internal.store metadata metadata.codec
+            node.storage.remote     : internal.store metadata metadata.codec node.task
             node.storage.engine     : internal metadata metadata.lease node.storage.format node.task protocol wal
             node.storage.producer   : internal metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
             node.storage.packed     : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.producer node.task protocol wal wal.file
@@ -140,7 +140,7 @@ final class ModuleMap {
             node.NodeMeters         : node.assembly node.observe.*
             node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.adapter.tcp node.assembly node.observe.* node.storage.* node.task wal
             node.command.demo       : client metadata.raft protocol report
-            node.command.doctor     : internal internal.store node.observe.* node.storage.* wal
+            node.command.doctor     : internal internal.store node.observe.* node.storage.* node.task wal
             node.command.store      : cli cli.command cli.connection cli.output client internal internal.store metadata node.storage.remote protocol report
             node.command            : cli cli.cluster cli.command internal metadata metadata.codec metadata.raft node node.adapter.spi node.command.demo node.command.doctor node.command.store node.observe.* node.options node.security node.security.access node.storage.* node.storage.directory node.task node.task.logging protocol report wal wal.thread wal.tool
             node.NodeMain           : cli node.assembly node.command node.task.logging
