@@ -1,5 +1,6 @@
 package io.walrus.cli.access;
 
+import static io.walrus.cli.output.CliFailure.refused;
 import static io.walrus.cli.output.EntryWriter.counted;
 
 import io.walrus.internal.Policy;

@@ -2,8 +2,6 @@ package io.walrus.cli.access;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ChangeOptions;
-import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.internal.Policy;
 import io.walrus.report.ReportJson;
 import io.walrus.text.JsonText;
@@ -99,9 +97,5 @@ abstract class PolicyChangeCommand extends PolicyCommand implements Runnable {
         if (locksOut || plan.removal().isPresent()) {
             options.confirm(root(), plan.removal().stream().map(effect -> "This " + effect + "."));
         }
-    }
-
-    static CliFailure refused(String message) {
-        return new CliFailure(ExitCode.REFUSED, message);
     }
 }

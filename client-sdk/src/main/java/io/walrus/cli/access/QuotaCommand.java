@@ -1,5 +1,7 @@
 package io.walrus.cli.access;
 
+import static io.walrus.cli.output.CliFailure.refused;
+
 import io.walrus.cli.command.Subcommand;
 import io.walrus.cli.output.TextTable;
 import io.walrus.internal.Policy;

@@ -152,8 +152,7 @@ final class BackupCalls implements AutoCloseable {
             return reply;
         }
         if (err.code() == ErrorCode.NO_COMMAND) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "a node runs an earlier release, which has no backups; upgrade all nodes of the cluster");
         }
         throw ServerConnection.refused(err);

@@ -3,7 +3,6 @@ package io.walrus.cli.backup;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -114,8 +113,7 @@ final class BackupCheck {
         if (problems.size() > LINES_MAX) {
             streams.err().printf("... and %,d more%n", problems.size() - LINES_MAX);
         }
-        return new CliFailure(
-                ExitCode.REFUSED,
+        return CliFailure.refused(
                 "%s in %s %s damaged and cannot be restored. If the cluster still has the entries, run 'walrus backup %s --repair'. Do not delete files by hand, because other snapshots share them"
                         .formatted(
                                 BackupManifest.named(damaged),

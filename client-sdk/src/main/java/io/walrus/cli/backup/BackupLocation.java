@@ -2,7 +2,6 @@ package io.walrus.cli.backup;
 
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.internal.store.DirectoryStore;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.ObjectStore.Item;
@@ -61,7 +60,7 @@ abstract sealed class BackupLocation implements Closeable
             ObjectStore store = ObjectStores.open(location, streams.environment(), retries);
             return of(store, location, streams, new BucketTimer.Real(retries));
         } catch (IllegalArgumentException invalid) {
-            throw new CliFailure(ExitCode.USAGE, String.valueOf(invalid.getMessage()));
+            throw CliFailure.misused(String.valueOf(invalid.getMessage()));
         } catch (IOException failure) {
             throw refused("%s", DirectoryStore.reasonOf(failure));
         }
@@ -161,7 +160,7 @@ abstract sealed class BackupLocation implements Closeable
     }
 
     static CliFailure refused(String format, Object... arguments) {
-        return new CliFailure(ExitCode.REFUSED, format.formatted(arguments));
+        return CliFailure.refused(format.formatted(arguments));
     }
 
     final CliFailure inUse(String advice) {

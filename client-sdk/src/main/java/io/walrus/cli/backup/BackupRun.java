@@ -7,7 +7,6 @@ import io.walrus.cli.backup.BackupManifest.Part;
 import io.walrus.cli.backup.BackupManifest.Segment;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
 import io.walrus.internal.Policy;
 import io.walrus.protocol.BackupCommand;
@@ -175,8 +174,7 @@ final class BackupRun {
     private JsonObject catalog() {
         JsonObject page = calls.json(new BackupCommand.Catalog(Long.MAX_VALUE));
         if (page.containsKey("restoring")) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "the cluster has an unfinished restore; finish it with 'walrus restore' first");
         }
         return page;
@@ -188,8 +186,7 @@ final class BackupRun {
      */
     private void checkMayContinue(String before, String now) {
         if (!options.allowsOtherCluster() && !now.equals(before) && !now.startsWith(before + "_")) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "%s is for backups of the cluster %s, but this is the cluster %s; choose another directory, or add --allow-other-cluster if this cluster replaces that one"
                             .formatted(directory, before, now));
         }
@@ -198,8 +195,7 @@ final class BackupRun {
     /** During an interruption, the nodes may have been started from old copies. */
     private void checkSameHistory(String clusterId, JsonObject cluster) throws IOException {
         var replaced =
-                new CliFailure(
-                        ExitCode.REFUSED,
+                CliFailure.refused(
                         "the cluster was replaced or lost entries during the backup, so no snapshot was made; run the backup again");
         if (!clusterId.equals(cluster.getString("id"))) {
             throw replaced;
@@ -383,8 +379,7 @@ final class BackupRun {
                 && !segment.isGivenUp()
                 && earlier(part).segments().stream()
                         .noneMatch(one -> one.number() == segment.number() && one.isLost())) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "the cluster has lost %s, so no new backup was made; add --skip-lost to back up everything else"
                             .formatted(part.describe(segment)));
         }
@@ -419,8 +414,7 @@ final class BackupRun {
     }
 
     private static CliFailure removedTooFast(Part part) {
-        return new CliFailure(
-                ExitCode.REFUSED,
+        return CliFailure.refused(
                 "the segments of %s are removed faster than they can be copied; let the topic keep more, and run the backup again"
                         .formatted(part.name()));
     }

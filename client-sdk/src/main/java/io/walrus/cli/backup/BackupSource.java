@@ -6,7 +6,6 @@ import io.walrus.cli.backup.BackupManifest.Part;
 import io.walrus.cli.backup.BackupManifest.Segment;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.DumpedHoles;
@@ -122,8 +121,7 @@ final class BackupSource {
         // hole.
         long first = batch.nextOffset() - DumpedHoles.spanOf(batch.entries());
         if (batch.nextSegment() != segment.number() || first != offset) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "expected the entries of %s from %s:%s, but the node sent them from %s:%s, so no snapshot was made; run the backup with the nodes' version of walrus"
                             .formatted(
                                     part.name(),

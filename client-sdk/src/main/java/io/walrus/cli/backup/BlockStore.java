@@ -7,7 +7,6 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.backup.BlockReader.Extent;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
 import io.walrus.internal.store.ObjectStore.Item;
 import java.io.IOException;
@@ -129,8 +128,7 @@ final class BlockStore implements AutoCloseable {
 
     /** Returns the entries of a block, or fails the command. */
     List<Buffer> read(BackupBlock block) throws IOException {
-        return block.decode(
-                find(block).orElseThrow(() -> new CliFailure(ExitCode.REFUSED, problemOf(block))));
+        return block.decode(find(block).orElseThrow(() -> CliFailure.refused(problemOf(block))));
     }
 
     private Optional<byte[]> read(BackupBlock block, Extent copy) throws IOException {

@@ -2,7 +2,6 @@ package io.walrus.cli.backup;
 
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
@@ -76,8 +75,7 @@ final class CommitPause {
                 paused instanceof Reply.Err err
                         ? err.message()
                         : "the pause ended before all partitions had answered";
-        return new CliFailure(
-                ExitCode.REFUSED,
+        return CliFailure.refused(
                 "commits could not be paused in %d attempts (%s), so no snapshot was made; check 'walrus cluster health' and 'walrus transaction list'"
                         .formatted(ATTEMPTS_MAX, cause));
     }

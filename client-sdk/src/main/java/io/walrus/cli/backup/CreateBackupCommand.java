@@ -5,7 +5,6 @@ import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.internal.store.DirectoryStore;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.FrameParser;
@@ -87,8 +86,7 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
         try {
             warnOfLostSegments(root(), verifies ? verify(root(), dir) : backUp(root(), dir));
         } catch (IOException failure) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     verifies
                             ? "cannot read %s: %s".formatted(dir, DirectoryStore.reasonOf(failure))
                             : "cannot write the backup to %s: %s; any earlier snapshots there are still usable"
@@ -148,7 +146,7 @@ final class CreateBackupCommand extends ServerCommand implements Runnable {
                                 BackupManifest.named(damaged),
                                 BucketArgument.locationOf(spec(), path));
         if (repairs) {
-            throw new CliFailure(ExitCode.REFUSED, text);
+            throw CliFailure.refused(text);
         }
         root.note("Warning: " + text + ".");
     }

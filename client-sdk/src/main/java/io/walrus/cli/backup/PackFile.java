@@ -1,7 +1,6 @@
 package io.walrus.cli.backup;
 
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.internal.BatchCodec;
 import io.walrus.internal.ZstdLibrary;
 import io.walrus.internal.store.ObjectStore.Item;
@@ -148,8 +147,7 @@ final class PackFile implements AutoCloseable {
         }
         BatchCodec codec = stored[0] == BatchCodec.ZSTD.id() ? BatchCodec.ZSTD : BatchCodec.GZIP;
         if (!codec.canDecompress()) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "the backup is compressed with zstd; use walrus.jar, or add %s to the class path"
                             .formatted(codec.artifact()));
         }

@@ -6,7 +6,6 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.backup.BackupManifest.Part;
 import io.walrus.cli.backup.BackupManifest.Segment;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
 import io.walrus.protocol.DumpedHoles;
 import io.walrus.report.Usage;
@@ -154,8 +153,7 @@ final class PartitionCopy {
             segment.setEntries(copied);
         }
         if (!segment.isLost() && copied != segment.entries()) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "expected %d entries in %s, but the nodes sent %d, so no snapshot was made; check 'walrus cluster health'"
                             .formatted(segment.entries(), part.describe(segment), copied));
         }

@@ -5,7 +5,6 @@ import static io.walrus.cli.output.EntryWriter.counted;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.access.PolicyCalls;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.internal.Policy;
 import java.util.HashSet;
 import java.util.List;
@@ -53,8 +52,7 @@ final class PolicyCopy {
             }
             before = now;
         }
-        throw new CliFailure(
-                ExitCode.REFUSED,
+        throw CliFailure.refused(
                 "the users, ACLs or quotas kept changing, so no snapshot was made; run the backup again");
     }
 
@@ -127,8 +125,7 @@ final class PolicyCopy {
     }
 
     private static CliFailure refused(String why) {
-        return new CliFailure(
-                ExitCode.REFUSED,
+        return CliFailure.refused(
                 "nothing was changed, because the snapshot has users, ACLs or quotas, and %s. %s"
                         .formatted(why, SKIP_ADVICE));
     }

@@ -2,7 +2,6 @@ package io.walrus.cli.backup;
 
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,8 +43,7 @@ final class PruneRun {
         NavigableSet<Integer> kept = directory.numbers();
         numbers.forEach(kept::remove);
         if (kept.isEmpty()) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "the last snapshot cannot be deleted; to give up the whole backup, remove the directory "
                             + directory);
         }
@@ -58,8 +56,7 @@ final class PruneRun {
             isAnyComplete |= blocks.stream().allMatch(store::has);
         }
         if (!isAnyComplete) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "every snapshot that would remain lacks files, so nothing was deleted; run 'walrus backup %s --repair' first"
                             .formatted(directory));
         }
@@ -81,8 +78,7 @@ final class PruneRun {
                 damaged.add(String.valueOf(other));
             }
         }
-        throw new CliFailure(
-                ExitCode.REFUSED,
+        throw CliFailure.refused(
                 "%s is damaged, so nothing was deleted; put back a copy of that file, or run 'walrus snapshot delete %s %s --yes'"
                         .formatted(directory.fileOf(number), directory, damaged));
     }

@@ -7,7 +7,6 @@ import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.internal.store.DirectoryStore;
 import io.walrus.protocol.Command;
 import java.io.IOException;
@@ -155,8 +154,7 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
                         chosen);
             }
         } catch (IOException failure) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "cannot read %s: %s; run the same command again to resume"
                             .formatted(from, DirectoryStore.reasonOf(failure)));
         }

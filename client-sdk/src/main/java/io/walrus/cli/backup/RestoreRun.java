@@ -9,7 +9,6 @@ import io.walrus.cli.backup.BackupManifest.Segment;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
 import io.walrus.internal.LoadBoundary;
 import io.walrus.internal.wire.ErrorToken;
@@ -104,8 +103,7 @@ final class RestoreRun {
         if (!topics.areIn(snapshot)) {
             var lacking = new TreeSet<>(topics.names().keySet());
             lacking.removeAll(snapshot.topics());
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "snapshot %d has no topic %s; omit --snapshot to use the newest snapshot that has it"
                             .formatted(snapshot.number(), lacking.first()));
         }
@@ -145,8 +143,7 @@ final class RestoreRun {
             return id;
         }
         if (!skipsPolicy && pending.equals(id + WITHOUT_POLICY)) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "the unfinished restore began with --skip-access; add that option to resume it, or abandon it with 'walrus restore --abort'");
         }
         return skipsPolicy ? id + WITHOUT_POLICY : id;
@@ -156,8 +153,7 @@ final class RestoreRun {
     private void checkUnchanged(JsonObject before) {
         Optional<String> pending = pendingIn(calls.json(new BackupCommand.Catalog(Long.MAX_VALUE)));
         if (!pending.equals(pendingIn(before))) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "another command has begun, aborted or finished a restore meanwhile, so nothing was changed");
         }
     }
@@ -185,8 +181,7 @@ final class RestoreRun {
         JsonObject catalog = calls.json(new BackupCommand.Catalog(Long.MAX_VALUE));
         Optional<String> pending = pendingIn(catalog);
         if (pending.isPresent() && !catalog.containsKey(RESTORING_TOPICS)) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "a node runs an earlier release, which cannot abort a restore; upgrade all nodes, or start them again with empty data directories");
         }
         pending.ifPresent(id -> calls.call(step(id, "abort", new JsonObject())));
@@ -217,16 +212,14 @@ final class RestoreRun {
         for (int number : directory.numbers().descendingSet()) {
             Optional<BackupManifest> snapshot = directory.intactSnapshot(number);
             if (snapshot.isEmpty()) {
-                throw new CliFailure(
-                        ExitCode.REFUSED,
+                throw CliFailure.refused(
                         "%s %s; choose another snapshot with --snapshot"
                                 .formatted(directory.fileOf(number), BackupManifest.DAMAGED));
             } else if (topics.areIn(snapshot.get())) {
                 return snapshot.get();
             }
         }
-        throw new CliFailure(
-                ExitCode.REFUSED,
+        throw CliFailure.refused(
                 "no snapshot has %s; 'walrus snapshot list %s -o json' shows the topics of each"
                         .formatted(String.join(" and ", topics.names().keySet()), directory));
     }
@@ -234,30 +227,26 @@ final class RestoreRun {
     private void checkTarget(JsonObject catalog) {
         JsonArray existing = catalog.getJsonArray("partitions");
         if (topics.isWholeCluster() && !existing.isEmpty()) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "a restore requires a cluster without topics, but this one has the topic %s; nothing was changed. To add single topics to this cluster, use --topic"
                             .formatted(existing.getJsonObject(0).getString("name")));
         }
         Optional<String> pending = pendingIn(catalog);
         if (pending.isPresent() && !pending.get().equals(restoreId)) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "the cluster has an unfinished restore of another backup or of other topics; resume it with its own command, or abandon it with 'walrus restore --abort'");
         }
         if (pending.isPresent()) {
             streams.err().println("Resuming the unfinished restore.");
         }
         if (!topics.isWholeCluster() && !catalog.containsKey(RESTORING_TOPICS)) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "a node runs an earlier release, which cannot restore single topics; upgrade all nodes of the cluster");
         }
         for (JsonObject partition : calls.partitions()) {
             String name = partition.getString("name");
             if (topics.names().containsValue(name)) {
-                throw new CliFailure(
-                        ExitCode.REFUSED,
+                throw CliFailure.refused(
                         "the cluster already has the topic %s, so nothing was changed; restore it under another name with --as, or delete it first"
                                 .formatted(name));
             }
@@ -290,8 +279,7 @@ final class RestoreRun {
         calls.call(step("begin-topics", fields));
         JsonObject catalog = calls.json(new BackupCommand.Catalog(Long.MAX_VALUE));
         if (!pendingIn(catalog).equals(Optional.of(restoreId))) {
-            throw new CliFailure(
-                    ExitCode.REFUSED, "another command has aborted or finished this restore");
+            throw CliFailure.refused("another command has aborted or finished this restore");
         }
         return topics.renamed(
                 selected.partitions(), catalog.getJsonObject(RESTORING_TOPICS).getLong("first_id"));
@@ -299,8 +287,7 @@ final class RestoreRun {
 
     private static void checkCanRestore(String what, JsonObject target) {
         if (!target.containsKey(RESTORING_TOPICS)) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "a node runs an earlier release, which cannot restore %s; upgrade all nodes, and run 'walrus cluster upgrade'"
                             .formatted(what));
         }
@@ -317,8 +304,7 @@ final class RestoreRun {
 
     private void checkFits(int entryBytes) {
         if (!limit.admitsStored(entryBytes)) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "the backup has an entry of %d bytes, but the nodes accept requests of only %d; restart them with a higher frameBytesMax"
                             .formatted(entryBytes, limit.bytesMax()));
         }
@@ -408,8 +394,7 @@ final class RestoreRun {
                 JsonObject reply = send(load.inForm(segment.generation(), compresses));
                 long stored = reply.getLong("stored");
                 if (stored > segment.count() || (stored <= offset && ++rewinds > REWINDS_MAX)) {
-                    throw new CliFailure(
-                            ExitCode.REFUSED,
+                    throw CliFailure.refused(
                             "expected the nodes to store %d entries of %s, but they have %d; check 'walrus cluster health'"
                                     .formatted(segment.count(), part.describe(segment), stored));
                 }

@@ -2,7 +2,6 @@ package io.walrus.cli.backup;
 
 import io.walrus.cli.backup.BackupManifest.Part;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.MetricsReport.NodeUsage;
 import io.walrus.text.ByteSize;
@@ -56,8 +55,7 @@ final class RestoreSpace {
         }
         Need need = need(room.size(), sampledRatio());
         if (!need.fitsInto(room)) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "the restore needs about %s of disk space (%s for one replica), but %s; nothing was changed. Even a tiered topic stays on the disks until the restore ends. Add disk space or nodes, or restore fewer topics at a time with --topic. To try anyway, add --skip-space-check"
                             .formatted(
                                     ByteSize.text(need.totalBytes()),

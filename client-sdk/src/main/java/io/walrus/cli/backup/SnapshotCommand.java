@@ -7,7 +7,6 @@ import io.walrus.cli.command.Subcommand;
 import io.walrus.cli.input.DurationConverter;
 import io.walrus.cli.input.Limits;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
@@ -85,8 +84,7 @@ final class SnapshotCommand extends Subcommand.Parent {
                     }
                 }
             } catch (IOException failure) {
-                throw new CliFailure(
-                        ExitCode.REFUSED,
+                throw CliFailure.refused(
                         "cannot read %s: %s".formatted(dir, DirectoryStore.reasonOf(failure)));
             }
             root().writeLine(
@@ -150,8 +148,7 @@ final class SnapshotCommand extends Subcommand.Parent {
             try {
                 delete(dir, !isDryRun && confirmation.asks(root()) ? confirmed(dir) : null);
             } catch (IOException failure) {
-                throw new CliFailure(
-                        ExitCode.REFUSED,
+                throw CliFailure.refused(
                         "cannot prune %s: %s; the remaining snapshots are still usable"
                                 .formatted(dir, DirectoryStore.reasonOf(failure)));
             }

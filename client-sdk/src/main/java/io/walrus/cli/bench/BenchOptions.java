@@ -59,7 +59,7 @@ final class BenchOptions {
         Limits.check(command, "--clients", clients, 1, CLIENTS_MAX);
         Limits.check(command, "--in-flight", inFlight, 1, IN_FLIGHT_MAX);
         Limits.check(command, "--rate", rate, 0, Integer.MAX_VALUE);
-        Limits.check(command, "--count", count == null ? 1 : count, 1, Long.MAX_VALUE);
+        Limits.checkIfGiven(command, "--count", count, 1, Long.MAX_VALUE);
         long durationMillis =
                 duration != null
                         ? duration.toMillis()

@@ -9,7 +9,6 @@ import io.walrus.cli.load.LoadOptions;
 import io.walrus.cli.load.LoadReport;
 import io.walrus.cli.load.LoadWarmUp;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.ShutdownHook;
 import io.walrus.client.WalrusClientOptions;
 import java.util.concurrent.CountDownLatch;
@@ -86,8 +85,7 @@ final class BenchRun implements AutoCloseable {
             return over.await(1, TimeUnit.SECONDS);
         } catch (InterruptedException interrupted) {
             if (load.isStopped()) {
-                Thread.currentThread().interrupt();
-                throw new CliFailure(ExitCode.UNREACHABLE, "interrupted");
+                throw CliFailure.interrupted();
             }
             load.stop();
             return false;

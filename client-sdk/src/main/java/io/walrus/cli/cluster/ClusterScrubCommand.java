@@ -3,7 +3,6 @@ package io.walrus.cli.cluster;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
@@ -87,8 +86,7 @@ final class ClusterScrubCommand extends ServerCommand implements Runnable {
         Reply reply = connection.ask(new Command.Scrub(starts));
         if (reply instanceof Reply.Err err) {
             throw err.code() == ErrorCode.NO_COMMAND
-                    ? new CliFailure(
-                            ExitCode.REFUSED,
+                    ? CliFailure.refused(
                             "this node runs an earlier release, which cannot scrub; restart it with the new version, or ask another node")
                     : ServerConnection.refused(err);
         }
@@ -222,16 +220,14 @@ final class ClusterScrubCommand extends ServerCommand implements Runnable {
             hasDamage |= store.damagedObjects() > 0;
         }
         if (hasDamage && waits) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "the scrub found damage; 'walrus cluster health' shows any that other replicas have not repaired");
         }
         if (nodes.stream().anyMatch(node -> node.problem().isPresent())) {
-            throw new CliFailure(ExitCode.REFUSED, "not every node took part");
+            throw CliFailure.refused("not every node took part");
         }
         if (waits && hasStoreProblem(nodes)) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "not every object was checked; see 'walrus cluster scrub --status' later");
         }
     }

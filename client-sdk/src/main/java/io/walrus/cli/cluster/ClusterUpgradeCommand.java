@@ -1,12 +1,12 @@
 package io.walrus.cli.cluster;
 
+import static io.walrus.cli.output.CliFailure.refused;
+
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
@@ -180,9 +180,5 @@ final class ClusterUpgradeCommand extends ServerCommand implements Runnable {
         connection.call(new Command.Upgrade(target));
         root.note("The cluster is now at feature level " + target + ".");
         return true;
-    }
-
-    private static CliFailure refused(String why) {
-        return new CliFailure(ExitCode.REFUSED, why);
     }
 }

@@ -1,7 +1,6 @@
 package io.walrus.cli.command;
 
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -45,7 +44,7 @@ public final class ChangeOptions {
         Optional<String> failure =
                 previews.stream().flatMap(one -> one.failure().stream()).findFirst();
         if (isDryRun && failure.isPresent()) {
-            throw new CliFailure(ExitCode.REFUSED, failure.get());
+            throw CliFailure.refused(failure.get());
         }
         warn(root, previews.stream().flatMap(Preview::warnings));
         if (isDryRun && previews.stream().anyMatch(Preview::isFromEarlierRelease)) {

@@ -2,7 +2,6 @@ package io.walrus.cli.command;
 
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.internal.ControlCharacters;
 import java.io.IOException;
 import java.io.InputStream;
@@ -61,7 +60,7 @@ public final class Confirmation {
         streams.err().print("Continue? [y/N] ");
         streams.err().flush();
         if (!Set.of("y", "yes").contains(readLine(streams.in()).strip().toLowerCase(Locale.ROOT))) {
-            throw new CliFailure(ExitCode.REFUSED, "nothing was changed");
+            throw CliFailure.refused("nothing was changed");
         }
     }
 
@@ -74,8 +73,7 @@ public final class Confirmation {
                 line.append((char) next);
             }
         } catch (IOException failed) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "cannot read the answer (" + failed.getMessage() + "); use --yes to confirm");
         }
         return line.toString();

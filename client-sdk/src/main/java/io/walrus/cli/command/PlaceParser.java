@@ -6,7 +6,6 @@ import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.input.TimeParser;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryWriter;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.client.Place;
 import io.walrus.client.WalrusClient;
 import io.walrus.report.TopicState;
@@ -152,8 +151,7 @@ public final class PlaceParser {
                         : state.sealedSegments().get(named.segment());
         if (count != null && named.offset() > count) {
             // The topic offset of such a place would be in a later segment.
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "%s has no place %s, because segment %d has %s"
                             .formatted(topic, named, named.segment(), EntryWriter.counted(count)));
         }

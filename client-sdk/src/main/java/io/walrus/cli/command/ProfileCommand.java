@@ -52,12 +52,10 @@ public final class ProfileCommand extends Subcommand.Parent {
                     boolean replaces) {
         ConnectionSettings flags = options.given().over(root().flags());
         if (!flags.has(ADDR)) {
-            throw new CliFailure(
-                    ExitCode.USAGE, "a profile needs an address; add --addr HOST:PORT");
+            throw CliFailure.misused("a profile needs an address; add --addr HOST:PORT");
         }
         if (!replaces && Files.exists(profiles().fileOf(name))) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "profile " + name + " already exists; add --replace to replace it");
         }
         profiles().write(name, Credentials.forProfile(flags));
@@ -79,7 +77,7 @@ public final class ProfileCommand extends Subcommand.Parent {
                     @Nullable String name,
             @Option(names = "--none", description = "Use no profile by default.") boolean isNone) {
         if (isNone == (name != null)) {
-            throw new CliFailure(ExitCode.USAGE, "profile use requires either NAME or --none");
+            throw CliFailure.misused("profile use requires either NAME or --none");
         }
         String result =
                 name == null
@@ -157,8 +155,7 @@ public final class ProfileCommand extends Subcommand.Parent {
                                         ConnectionSettings.resolve(root().flags(), root().streams())
                                                 .get(ConnectionSetting.PROFILE));
         if (name.isEmpty()) {
-            throw new CliFailure(
-                    ExitCode.USAGE,
+            throw CliFailure.misused(
                     "no profile is in use; name one, as in 'walrus profile show NAME'");
         }
         JsonObject json = shown(name.get(), profiles().read(name.get()));

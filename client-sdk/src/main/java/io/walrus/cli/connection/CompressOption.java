@@ -1,7 +1,6 @@
 package io.walrus.cli.connection;
 
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.client.Compression;
 import io.walrus.client.WalrusClientOptions;
 import picocli.CommandLine.Option;
@@ -23,7 +22,7 @@ public final class CompressOption {
         try {
             return new WalrusClientOptions(options).setCompression(compression);
         } catch (IllegalArgumentException missing) {
-            throw new CliFailure(ExitCode.USAGE, String.valueOf(missing.getMessage()));
+            throw CliFailure.misused(String.valueOf(missing.getMessage()));
         }
     }
 }

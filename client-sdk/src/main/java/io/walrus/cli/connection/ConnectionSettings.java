@@ -9,6 +9,7 @@ import static io.walrus.cli.connection.ConnectionSetting.TLS_CERT;
 import static io.walrus.cli.connection.ConnectionSetting.TLS_KEY;
 import static io.walrus.cli.connection.ConnectionSetting.TOKEN;
 import static io.walrus.cli.connection.ConnectionSetting.TOKEN_FILE;
+import static io.walrus.cli.output.CliFailure.misused;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetClientOptions;
@@ -16,7 +17,6 @@ import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.text.HostPort;
 import io.walrus.text.PathText;
@@ -276,9 +276,5 @@ public final class ConnectionSettings {
                     "%s: cannot read %s: %s"
                             .formatted(source(setting), file, TextFile.reasonOf(file, failure)));
         }
-    }
-
-    static CliFailure misused(String message) {
-        return new CliFailure(ExitCode.USAGE, message);
     }
 }

@@ -5,7 +5,7 @@ import static io.walrus.cli.connection.ConnectionSetting.LOGIN_PASSWORD;
 import static io.walrus.cli.connection.ConnectionSetting.LOGIN_PASSWORD_FILE;
 import static io.walrus.cli.connection.ConnectionSetting.TOKEN;
 import static io.walrus.cli.connection.ConnectionSetting.TOKEN_FILE;
-import static io.walrus.cli.connection.ConnectionSettings.misused;
+import static io.walrus.cli.output.CliFailure.misused;
 
 import io.vertx.core.Future;
 import io.walrus.cli.CliStreams;

@@ -1,13 +1,11 @@
 package io.walrus.cli.connection;
 
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.client.Entry;
 import io.walrus.client.Place;
 import io.walrus.client.TopicReader;
 import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.WalrusClient;
-import io.walrus.client.WalrusClientException;
 import io.walrus.protocol.Partition;
 import java.time.Duration;
 import java.util.Map;
@@ -96,11 +94,8 @@ public final class EntryQueue implements AutoCloseable {
         if (arrival == null) {
             return Optional.empty();
         }
-        if (arrival.failure() instanceof WalrusClientException failure) {
-            throw CliFailure.of(failure);
-        }
         if (arrival.failure() != null) {
-            throw new IllegalStateException(arrival.failure());
+            throw CliFailure.causedBy(arrival.failure());
         }
         if (arrival.entry() != null) {
             onTaken(arrival.entry());
@@ -112,8 +107,7 @@ public final class EntryQueue implements AutoCloseable {
         try {
             return arrivals.poll(idle.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new CliFailure(ExitCode.UNREACHABLE, "interrupted");
+            throw CliFailure.interrupted();
         }
     }
 

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.text.JsonText;
 import io.walrus.text.PathText;
 import io.walrus.text.TextFile;
@@ -187,8 +186,7 @@ public final class Profiles {
 
     public Path fileOf(String name) {
         if (!name.matches(NAME)) {
-            throw new CliFailure(
-                    ExitCode.USAGE,
+            throw CliFailure.misused(
                     "a profile's name must be 1 to 64 letters, digits, '.', '_' and '-', starting with a letter or digit, got '%s'"
                             .formatted(name));
         }
@@ -197,16 +195,14 @@ public final class Profiles {
 
     private Path file(String name) {
         if (directory == null) {
-            throw new CliFailure(
-                    ExitCode.USAGE, "profiles need a home directory; set HOME or XDG_CONFIG_HOME");
+            throw CliFailure.misused("profiles need a home directory; set HOME or XDG_CONFIG_HOME");
         }
         return directory.resolve(name);
     }
 
     private CliFailure unknown(String name) {
         List<String> names = names();
-        return new CliFailure(
-                ExitCode.USAGE,
+        return CliFailure.misused(
                 "there is no profile %s; %screate it with 'walrus profile create %1$s --addr HOST:PORT'"
                         .formatted(
                                 name,
@@ -216,12 +212,11 @@ public final class Profiles {
     }
 
     private CliFailure invalid(String name, String reason) {
-        return new CliFailure(ExitCode.USAGE, fileOf(name) + ": " + reason);
+        return CliFailure.misused(fileOf(name) + ": " + reason);
     }
 
     private static CliFailure cannot(String action, Path file, IOException failure) {
-        return new CliFailure(
-                ExitCode.REFUSED,
+        return CliFailure.refused(
                 "cannot %s %s: %s".formatted(action, file, PrivateFile.reasonOf(failure)));
     }
 }

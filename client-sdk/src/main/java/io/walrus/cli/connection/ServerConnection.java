@@ -7,12 +7,10 @@ import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FailureWording;
 import io.walrus.client.ClientMetrics;
 import io.walrus.client.RetryPolicy;
 import io.walrus.client.WalrusClient;
-import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -180,8 +178,7 @@ public final class ServerConnection implements AutoCloseable {
         try {
             return JsonText.parseObject(reply.text());
         } catch (DecodeException noObject) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "the server's reply is not a JSON object; use -o json to see it");
         }
     }
@@ -197,13 +194,9 @@ public final class ServerConnection implements AutoCloseable {
         try {
             return done.get();
         } catch (ExecutionException failed) {
-            if (failed.getCause() instanceof WalrusClientException failure) {
-                throw CliFailure.of(failure);
-            }
-            throw new IllegalStateException(failed.getCause());
+            throw CliFailure.causedBy(failed.getCause());
         } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new CliFailure(ExitCode.UNREACHABLE, "interrupted");
+            throw CliFailure.interrupted();
         }
     }
 

@@ -2,7 +2,6 @@ package io.walrus.cli.connection;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.Partition;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
@@ -66,8 +65,7 @@ public record TopicPartitions(String name, TopicState state) {
         if (states.size() < count()
                 || ReportJson.read(states.values().iterator().next(), TopicState.class).topicId()
                         != state.topicId()) {
-            throw new CliFailure(
-                    ExitCode.REFUSED, name + " was deleted while this command was running");
+            throw CliFailure.refused(name + " was deleted while this command was running");
         }
         return states;
     }
@@ -75,8 +73,7 @@ public record TopicPartitions(String name, TopicState state) {
     /** Fails unless the name stands for one partition, because the given position needs one. */
     public void requireOne(String position) {
         if (isSeveral()) {
-            throw new CliFailure(
-                    ExitCode.USAGE,
+            throw CliFailure.misused(
                     "%s is a position within one partition, but %s has %d partitions; select one, as in %s@0"
                             .formatted(position, name, count(), name));
         }

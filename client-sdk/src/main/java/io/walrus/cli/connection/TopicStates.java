@@ -4,7 +4,6 @@ import io.vertx.core.Future;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.client.OffsetRange;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
@@ -56,8 +55,7 @@ public final class TopicStates {
                 names.add(String.valueOf(name));
             }
         } catch (DecodeException noArray) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "the server's reply is not a JSON array; use -o json to see it");
         }
         return names;

@@ -5,7 +5,6 @@ import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -109,8 +108,7 @@ public final class CursorCommitCommand extends ServerCommand implements Runnable
             }
         }
         if (places.isEmpty()) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     cursor.topic()
                             + " has no cursor named "
                             + cursor.name()

@@ -5,7 +5,6 @@ import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import picocli.CommandLine;
@@ -37,8 +36,7 @@ final class CursorDeleteCommand extends ServerCommand implements Runnable {
                         partition ->
                                 ServerConnection.await(connection.client().cursors(partition))
                                         .containsKey(name))) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "%s has no cursor named %s; list its cursors with 'walrus cursor list %s'"
                             .formatted(names.topic(), name, names.topic()));
         }

@@ -6,9 +6,9 @@ import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.CompressOption;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.input.Limits;
 import io.walrus.cli.input.LineSource;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.retention.KeyWarning;
 import io.walrus.client.KeyedEntry;
 import io.walrus.client.WalrusClient;
@@ -58,11 +58,7 @@ public final class ConditionOptions {
             throw new CommandLine.ParameterException(
                     command, "use either --expect-offset or --if-unchanged-since, not both");
         }
-        Long given = since == null ? offset : since;
-        if (given != null && given < 0) {
-            throw new CommandLine.ParameterException(
-                    command, name() + " must be at least 0, got " + given);
-        }
+        Limits.checkIfGiven(command, name(), since == null ? offset : since, 0, Long.MAX_VALUE);
         if (since != null && !records.hasRecordKey()) {
             throw new CommandLine.ParameterException(
                     command, "--if-unchanged-since needs a key; add --record-key KEY");
@@ -161,6 +157,6 @@ public final class ConditionOptions {
     }
 
     private static CliFailure notSent(String why) {
-        return new CliFailure(ExitCode.REFUSED, why + "; nothing was sent");
+        return CliFailure.refused(why + "; nothing was sent");
     }
 }

@@ -7,6 +7,7 @@ import io.walrus.cli.command.PartitionOption;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.cli.input.Limits;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.client.Place;
@@ -100,9 +101,7 @@ public final class GetCommand extends ServerCommand implements Runnable {
     }
 
     private long wanted() {
-        if (count != null && count < 1) {
-            throw usageError("-n must be at least 1, got " + count);
-        }
+        Limits.checkIfGiven(commandLine(), "-n", count, 1, Long.MAX_VALUE);
         follow.check(commandLine());
         return count != null ? count : follow.isOn ? Long.MAX_VALUE : 1;
     }

@@ -11,7 +11,6 @@ import io.walrus.cli.input.InputOptions;
 import io.walrus.cli.input.Limits;
 import io.walrus.cli.input.LineSource;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.Progress;
 import io.walrus.cli.output.ShutdownHook;
 import io.walrus.cli.retention.DelayWarning;
@@ -154,7 +153,7 @@ public final class PutCommand extends ServerCommand implements Runnable {
         options.check(commandLine(), isArgument || input.isWhole());
         input.check(commandLine());
         Limits.check(commandLine(), "--batch", batchLines(), 1, BATCH_MAX);
-        Limits.check(commandLine(), "--rate", rate == null ? 1 : rate, 1, Integer.MAX_VALUE);
+        Limits.checkIfGiven(commandLine(), "--rate", rate, 1, Integer.MAX_VALUE);
     }
 
     public static void putOne(
@@ -192,10 +191,9 @@ public final class PutCommand extends ServerCommand implements Runnable {
         try (InputStream in = Files.newInputStream(file)) {
             putAll(name, in, Files.size(file), file.toString());
         } catch (NoSuchFileException missing) {
-            throw new CliFailure(ExitCode.USAGE, "no such file: " + file);
+            throw CliFailure.misused("no such file: " + file);
         } catch (IOException failure) {
-            throw new CliFailure(
-                    ExitCode.REFUSED, "cannot read " + file + ": " + failure.getMessage());
+            throw CliFailure.refused("cannot read " + file + ": " + failure.getMessage());
         }
     }
 
@@ -256,8 +254,7 @@ public final class PutCommand extends ServerCommand implements Runnable {
 
     private static void checkEntryFits(Buffer entry, int bytesMax, String source) {
         if (entry.length() > bytesMax) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "%s exceeds the limit of %d bytes per entry; nothing was sent"
                             .formatted(source, bytesMax));
         }
@@ -272,8 +269,7 @@ public final class PutCommand extends ServerCommand implements Runnable {
     }
 
     private static CliFailure unreadable(String source, IOException failure) {
-        return new CliFailure(
-                ExitCode.REFUSED,
+        return CliFailure.refused(
                 "cannot read " + source + ": " + failure.getMessage() + "; nothing was sent");
     }
 
@@ -304,13 +300,11 @@ public final class PutCommand extends ServerCommand implements Runnable {
             }
             tally.check();
             if (invalid.isPresent()) {
-                throw new CliFailure(
-                        ExitCode.REFUSED,
+                throw CliFailure.refused(
                         tally + "; line " + lines.lineNumber() + ": " + invalid.get());
             }
         } catch (IOException failure) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "cannot read " + source + ": " + failure.getMessage() + "; " + tally);
         } finally {
             atSignal.close();

@@ -1,7 +1,6 @@
 package io.walrus.cli.entry;
 
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.client.WalrusClientException;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +37,7 @@ final class PutTally {
                 wait();
             }
         } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new CliFailure(ExitCode.UNREACHABLE, "interrupted");
+            throw CliFailure.interrupted();
         }
         if (failure != null) {
             return false;

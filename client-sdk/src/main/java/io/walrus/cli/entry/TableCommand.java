@@ -10,7 +10,6 @@ import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryField;
 import io.walrus.cli.output.EntryLine;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.client.Entry;
 import io.walrus.client.TableView;
 import io.walrus.client.TableViewOptions;
@@ -85,7 +84,9 @@ public final class TableCommand extends ServerCommand implements Runnable {
         try {
             print(table, name);
         } catch (IllegalStateException ended) {
-            throw ended.getCause() == null ? ended : failure(ended.getCause());
+            throw ended.getCause() == null
+                    ? ended
+                    : CliFailure.causedBy(reworded(ended.getCause()));
         } finally {
             table.close();
             root().flush();
@@ -140,14 +141,13 @@ public final class TableCommand extends ServerCommand implements Runnable {
             try {
                 next = arrivals.poll(idleMillis, TimeUnit.MILLISECONDS);
             } catch (InterruptedException interrupted) {
-                Thread.currentThread().interrupt();
-                throw new CliFailure(ExitCode.UNREACHABLE, "interrupted");
+                throw CliFailure.interrupted();
             }
             if (next == null) {
                 return;
             }
             if (next.failure() != null) {
-                throw failure(next.failure());
+                throw CliFailure.causedBy(reworded(next.failure()));
             }
             print(Objects.requireNonNull(next.change()));
         }
@@ -184,11 +184,5 @@ public final class TableCommand extends ServerCommand implements Runnable {
                     known);
         }
         return failure;
-    }
-
-    private static RuntimeException failure(Throwable cause) {
-        return reworded(cause) instanceof WalrusClientException known
-                ? CliFailure.of(known)
-                : new IllegalStateException(cause);
     }
 }

@@ -132,19 +132,12 @@ public final class TailCommand extends ServerCommand implements Runnable {
 
     private void check() {
         output.check(commandLine());
-        if (count != null && count < 1) {
-            throw usageError("-n must be at least 1, got " + count);
-        }
+        Limits.checkIfGiven(commandLine(), "-n", count, 1, Long.MAX_VALUE);
         follow.check(commandLine());
         if (topicOffset != null && from != null) {
             throw usageError("--offset cannot be combined with --from");
         }
-        Limits.check(
-                commandLine(),
-                "--offset",
-                topicOffset == null ? 0 : topicOffset,
-                0,
-                Long.MAX_VALUE);
+        Limits.checkIfGiven(commandLine(), "--offset", topicOffset, 0, Long.MAX_VALUE);
     }
 
     /** Entries after the start of an open transaction cannot be counted yet. */

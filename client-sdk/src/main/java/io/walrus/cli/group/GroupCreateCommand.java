@@ -7,7 +7,6 @@ import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.client.Place;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.protocol.GroupCommand;
@@ -146,8 +145,7 @@ final class GroupCreateCommand extends ServerCommand implements Runnable {
                 "To move it, run 'walrus group move %s %s POSITION --yes'"
                         .formatted(group.topic(), group.name());
         if (!mayBeRepetition(state, position, start, isFixed)) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     ("%s already exists and is at %s, and --from %s cannot move it, so nothing was changed."
                                     + " %s. To change only its settings, omit --from")
                             .formatted(group, where, from, cure));

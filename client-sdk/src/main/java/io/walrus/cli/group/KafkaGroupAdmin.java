@@ -6,7 +6,6 @@ import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.client.OffsetRange;
 import io.walrus.internal.OffsetsChange;
@@ -98,8 +97,7 @@ final class KafkaGroupAdmin {
         long offset = place.offsetIn(connection.client(), partition, state);
         OffsetRange range = ServerConnection.await(connection.client().offsets(partition));
         if (offset > range.end()) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "%s ends at offset %d, so the group cannot move to offset %d"
                             .formatted(partition, range.end(), offset));
         }
@@ -111,8 +109,7 @@ final class KafkaGroupAdmin {
         List<KafkaLag> found =
                 all.groups().stream().filter(one -> one.group().equals(group)).toList();
         if (found.isEmpty()) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "cannot fetch the offsets of Kafka group %s; try again".formatted(group));
         }
         return new KafkaGroups(found, all.states());

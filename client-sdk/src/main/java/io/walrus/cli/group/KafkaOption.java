@@ -43,8 +43,7 @@ final class KafkaOption {
 
     static KafkaGroupAdmin require(ServerConnection connection, GroupName group) {
         if (!isKafkaGroup(connection, group, Set.of())) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "ERR NO_GROUP topic %s has no Kafka group %s; 'walrus group list' shows the groups"
                             .formatted(group.topic(), group.name()));
         }
@@ -61,8 +60,7 @@ final class KafkaOption {
             // An error from a Kafka coordinator must not replace the original failure.
             if (failure.exitCode() == ExitCode.REFUSED
                     && isOnlyKafkaGroup(connection, group, Set.of(ErrorCode.values()))) {
-                throw new CliFailure(
-                        ExitCode.REFUSED,
+                throw CliFailure.refused(
                         "ERR NO_GROUP expected a work queue, but %s is a Kafka consumer group; you can show or move it, or delete it with --kafka"
                                 .formatted(group));
             }

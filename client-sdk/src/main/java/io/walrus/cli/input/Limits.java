@@ -1,6 +1,7 @@
 package io.walrus.cli.input;
 
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /** Reports invalid arguments as usage errors, in the same way everywhere. */
@@ -14,6 +15,14 @@ public final class Limits {
             return value.get();
         } catch (IllegalArgumentException invalid) {
             throw new CommandLine.ParameterException(command, prefix + invalid.getMessage());
+        }
+    }
+
+    /** Like {@link #check}, for an optional argument. */
+    public static void checkIfGiven(
+            CommandLine command, String name, @Nullable Number value, long min, long max) {
+        if (value != null) {
+            check(command, name, value.longValue(), min, max);
         }
     }
 

@@ -36,6 +36,29 @@ public final class CliFailure extends RuntimeException {
         this.kind = kind;
     }
 
+    /** The command is valid, but it cannot be carried out. */
+    public static CliFailure refused(String message) {
+        return new CliFailure(ExitCode.REFUSED, message);
+    }
+
+    /** An argument or a setting is invalid. */
+    public static CliFailure misused(String message) {
+        return new CliFailure(ExitCode.USAGE, message);
+    }
+
+    /** Restores the thread's interrupt flag, and returns the failure that ends its wait. */
+    public static CliFailure interrupted() {
+        Thread.currentThread().interrupt();
+        return new CliFailure(ExitCode.UNREACHABLE, "interrupted");
+    }
+
+    /** Returns what a command throws when a request or a stream fails for this reason. */
+    public static RuntimeException causedBy(Throwable cause) {
+        return cause instanceof WalrusClientException known
+                ? of(known)
+                : new IllegalStateException(cause);
+    }
+
     public static CliFailure of(WalrusClientException failure) {
         return of("", failure);
     }
@@ -47,7 +70,7 @@ public final class CliFailure extends RuntimeException {
                     new CliFailure(
                             failure.errorCode().orElse(ErrorCode.UNRECOGNISED),
                             before + "ERR " + error);
-            case INVALID, MALFORMED -> new CliFailure(ExitCode.REFUSED, before + error);
+            case INVALID, MALFORMED -> refused(before + error);
             case CANNOT_CONNECT, INTERRUPTED, CONNECTION_LOST, TIMED_OUT, OVERLOADED, CLOSED ->
                     new CliFailure(ExitCode.UNREACHABLE, before + error);
         };
@@ -60,9 +83,7 @@ public final class CliFailure extends RuntimeException {
                         ExitCode.REFUSED,
                         Kind.READER_GONE,
                         "cannot write to standard output: the pipe was closed")
-                : new CliFailure(
-                        ExitCode.REFUSED,
-                        "cannot write to standard output: " + failure.getMessage());
+                : refused("cannot write to standard output: " + failure.getMessage());
     }
 
     /** Whether the reader of the output has seen enough, as {@code head} has. */

@@ -6,7 +6,6 @@ import io.walrus.cli.entry.ConditionOptions;
 import io.walrus.cli.entry.PutCommand;
 import io.walrus.cli.entry.RecordOptions;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.retention.DelayWarning;
 import io.walrus.protocol.TopicRecord;
 import java.nio.charset.Charset;
@@ -94,8 +93,7 @@ record ReplPut(String topic, List<String> options, @Nullable String data) {
     }
 
     private static CliFailure incomplete() {
-        return new CliFailure(
-                ExitCode.USAGE, "put needs a topic and data: put TOPIC [--record-key KEY] DATA");
+        return CliFailure.misused("put needs a topic and data: put TOPIC [--record-key KEY] DATA");
     }
 
     /**
@@ -116,7 +114,7 @@ record ReplPut(String topic, List<String> options, @Nullable String data) {
             throw incomplete();
         }
         if (data != null && !data.isBlank() && parsed.record.isNull()) {
-            throw new CliFailure(ExitCode.USAGE, "--null stores no value; omit the data");
+            throw CliFailure.misused("--null stores no value; omit the data");
         }
         TopicRecord record =
                 parsed.record.record(

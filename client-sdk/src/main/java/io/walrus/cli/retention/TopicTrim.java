@@ -12,7 +12,6 @@ import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryWriter;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.client.OffsetRange;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.RecordCommand;
@@ -94,8 +93,7 @@ final class TopicTrim {
                             OffsetRange range =
                                     ServerConnection.await(connection.client().offsets(name));
                             if (offset > range.end()) {
-                                throw new CliFailure(
-                                        ExitCode.REFUSED,
+                                throw CliFailure.refused(
                                         "the offset must not be beyond the end of %s, which is %d, got %d; nothing was removed"
                                                 .formatted(name, range.end(), offset));
                             }

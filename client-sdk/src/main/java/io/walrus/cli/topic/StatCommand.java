@@ -7,6 +7,7 @@ import io.walrus.cli.connection.TopicEnd;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.input.DurationConverter;
+import io.walrus.cli.input.Limits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,9 +66,7 @@ public final class StatCommand extends ServerCommand implements Runnable {
     }
 
     private void check() {
-        if (count != null && count < 1) {
-            throw usageError("-n must be at least 1, got " + count);
-        }
+        Limits.checkIfGiven(commandLine(), "-n", count, 1, Long.MAX_VALUE);
         if (every.isZero()) {
             throw usageError("--every must be greater than 0");
         }

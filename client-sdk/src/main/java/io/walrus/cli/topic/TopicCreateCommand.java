@@ -12,7 +12,6 @@ import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.input.Limits;
 import io.walrus.cli.input.ReplicasNumber;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.retention.KeepOptions;
 import io.walrus.cli.retention.RetentionText;
 import io.walrus.internal.CreateReply;
@@ -76,12 +75,7 @@ final class TopicCreateCommand extends ServerCommand implements Runnable {
         CommandLine command = commandLine();
         boolean hasRule = keep.check(spec());
         Map<String, String> settings = storage.settings(command);
-        Limits.check(
-                command,
-                "--partitions",
-                partitions == null ? 1 : partitions,
-                1,
-                Partition.COUNT_MAX);
+        Limits.checkIfGiven(command, "--partitions", partitions, 1, Partition.COUNT_MAX);
         // All arguments are checked before the first request: a typing mistake changes nothing.
         List<String> names =
                 topics.stream().map(topic -> WalrusCommand.topic(command, topic)).toList();
@@ -267,8 +261,7 @@ final class TopicCreateCommand extends ServerCommand implements Runnable {
     private void checkExisting(String name, TopicState state) {
         int existing = new TopicPartitions(name, state).count();
         if (existing != partitions) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "%s already exists with %s, so nothing was changed; %s"
                             .formatted(
                                     name,

@@ -5,7 +5,6 @@ import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -57,6 +56,6 @@ final class TopicDeleteCommand extends ServerCommand implements Runnable {
                                 + topic
                                 + "; list the existing topics with 'walrus topic list'"
                         : err.message();
-        return new CliFailure(ExitCode.REFUSED, "ERR " + err.code() + " " + why + before);
+        return CliFailure.refused("ERR " + err.code() + " " + why + before);
     }
 }

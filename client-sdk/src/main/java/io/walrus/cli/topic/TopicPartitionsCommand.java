@@ -12,7 +12,6 @@ import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.input.Limits;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
@@ -59,7 +58,7 @@ final class TopicPartitionsCommand extends ServerCommand implements Runnable {
     public void run() {
         WalrusCommand root = root();
         String name = WalrusCommand.topic(commandLine(), topic);
-        Limits.check(commandLine(), "N", count == null ? 1 : count, 1, Partition.COUNT_MAX);
+        Limits.checkIfGiven(commandLine(), "N", count, 1, Partition.COUNT_MAX);
         ServerConnection connection = connect();
         TopicPartitions partitions = TopicPartitions.of(connection, name);
         if (count == null) {
@@ -70,8 +69,7 @@ final class TopicPartitionsCommand extends ServerCommand implements Runnable {
                                     new JsonArray(rows.stream().map(ReportJson::write).toList()))
                             : table(rows));
         } else if (count < partitions.count()) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "%s has %d partitions, and they cannot be removed. For fewer, export the topic and import it into a new one with --repartition"
                             .formatted(name, partitions.count()));
         } else if (count == partitions.count()) {

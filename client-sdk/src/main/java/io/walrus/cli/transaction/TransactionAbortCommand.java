@@ -9,7 +9,6 @@ import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.protocol.TransactionCommand;
@@ -56,13 +55,11 @@ final class TransactionAbortCommand extends ServerCommand implements Runnable {
         switch (reply.getString("state")) {
             case "aborting" -> root().note("Aborted " + subject + ".");
             case "committing" ->
-                    throw new CliFailure(
-                            ExitCode.REFUSED,
+                    throw CliFailure.refused(
                             subject
                                     + " is committed and cannot be aborted. It finishes when all its topics can be written; see 'walrus cluster health'");
             default ->
-                    throw new CliFailure(
-                            ExitCode.REFUSED,
+                    throw CliFailure.refused(
                             subject + " has already ended, and may have been committed or aborted");
         }
     }

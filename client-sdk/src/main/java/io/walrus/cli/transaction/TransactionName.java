@@ -2,7 +2,6 @@ package io.walrus.cli.transaction;
 
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryField;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.TransactionCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -33,8 +32,7 @@ final class TransactionName {
     }
 
     CliFailure notFound() {
-        return new CliFailure(
-                ExitCode.REFUSED,
+        return CliFailure.refused(
                 "found no unfinished transaction with the %s %s; it may have ended. See 'walrus transaction list'"
                         .formatted(isNumber() ? "number" : "id", text));
     }

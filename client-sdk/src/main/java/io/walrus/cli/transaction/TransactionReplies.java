@@ -4,7 +4,6 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryField;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
@@ -23,8 +22,7 @@ final class TransactionReplies {
         Reply reply = connection.ask(request);
         if (reply instanceof Reply.Err err) {
             throw err.code() == ErrorCode.NO_COMMAND || err.code() == ErrorCode.UNRECOGNISED
-                    ? new CliFailure(
-                            ExitCode.REFUSED,
+                    ? CliFailure.refused(
                             "this node runs a release without transactions; upgrade all nodes, and then run 'walrus cluster upgrade'")
                     : ServerConnection.refused(err);
         }
@@ -35,8 +33,7 @@ final class TransactionReplies {
     static void requireComplete(TransactionList report) {
         List<String> problems = report.problems();
         if (!problems.isEmpty()) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "the report is incomplete. %s See 'walrus cluster health'"
                             .formatted(String.join(" ", problems)));
         }

@@ -3,7 +3,6 @@ package io.walrus.cli.transfer;
 import io.walrus.cli.input.LineSource;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryLine;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.client.Place;
 import java.io.IOException;
 import java.io.InputStream;
@@ -126,8 +125,7 @@ record ExportEnd(
     }
 
     private static CliFailure refused(Path file, String why, String cure) {
-        return new CliFailure(
-                ExitCode.USAGE,
+        return CliFailure.misused(
                 "cannot resume the export in %s: %s; nothing was written. %s"
                         .formatted(file, why, cure));
     }

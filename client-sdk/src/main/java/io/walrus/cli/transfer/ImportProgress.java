@@ -6,7 +6,6 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryLine;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.client.AppendId;
 import io.walrus.client.KeyedEntry;
 import io.walrus.internal.store.AtomicFile;
@@ -152,8 +151,7 @@ record ImportProgress(
                             json.getBoolean("repartitions", false)),
                     positions);
         } catch (DecodeException | ClassCastException | NullPointerException strange) {
-            throw new CliFailure(
-                    ExitCode.USAGE,
+            throw CliFailure.misused(
                     file
                             + " is not a valid progress file; remove it to import from the first line");
         }

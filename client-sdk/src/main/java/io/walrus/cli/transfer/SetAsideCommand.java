@@ -11,7 +11,6 @@ import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.cli.output.EntryWriter;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
@@ -142,8 +141,7 @@ public final class SetAsideCommand extends Subcommand.Parent {
         public void run() {
             List<Copy> copies = copiesOf(topic);
             if (copies.isEmpty()) {
-                throw new CliFailure(
-                        ExitCode.REFUSED,
+                throw CliFailure.refused(
                         "this node has set aside no entries of %s, so nothing was written; 'walrus cluster health' names the nodes that have any"
                                 .formatted(topic));
             }
@@ -156,8 +154,7 @@ public final class SetAsideCommand extends Subcommand.Parent {
             } catch (IOException failure) {
                 throw file.equals("-")
                         ? CliFailure.ofOutput(failure)
-                        : new CliFailure(
-                                ExitCode.REFUSED,
+                        : CliFailure.refused(
                                 "cannot write %s: %s".formatted(file, failure.getMessage()));
             }
             report(copies.get(0).isCompacted());
@@ -166,8 +163,7 @@ public final class SetAsideCommand extends Subcommand.Parent {
         /** An existing file may be the only export of entries that have been deleted since. */
         private void writeFile(List<Copy> copies, Path path) throws IOException {
             if (Files.exists(path)) {
-                throw new CliFailure(
-                        ExitCode.USAGE,
+                throw CliFailure.misused(
                         file + " already exists, so nothing was written; choose a new file");
             }
             if (!Files.isDirectory(path.toAbsolutePath().resolveSibling("."))) {
@@ -231,8 +227,7 @@ public final class SetAsideCommand extends Subcommand.Parent {
                                 "The topic is compacted, so an import into it would replace newer values and bring deleted keys back. Import into another topic, and compare the two.");
             }
             if (damaged > 0) {
-                throw new CliFailure(
-                        ExitCode.REFUSED,
+                throw CliFailure.refused(
                         "the node's copy is damaged, so the export lacks up to %s; it has all the others"
                                 .formatted(EntryWriter.counted(damaged)));
             }

@@ -10,7 +10,6 @@ import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.cli.output.EntryWriter;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.client.Entry;
 import io.walrus.client.Place;
 import io.walrus.client.TopicReader;
@@ -122,8 +121,7 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
         } catch (IOException failure) {
             throw file.equals(STANDARD_OUTPUT)
                     ? CliFailure.ofOutput(failure)
-                    : new CliFailure(
-                            ExitCode.REFUSED,
+                    : CliFailure.refused(
                             "cannot write %s: %s; run the same command again to resume"
                                     .formatted(file, failure.getMessage()));
         }
@@ -143,8 +141,7 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
         ExportEnd end = ExportEnd.find(Path.of(file), isZipped);
         // With several partitions, --from still applies to those that the file has not reached.
         if (from != null && !end.lasts().isEmpty() && !partitions.isSeveral()) {
-            throw new CliFailure(
-                    ExitCode.USAGE,
+            throw CliFailure.misused(
                     file
                             + " already holds entries, and the export would resume after them; omit --from, or choose another file");
         }
@@ -203,16 +200,14 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
                 checkIsOf(connection, range, last);
             }
             if (range.tombstones().wasMissedBefore(now)) {
-                throw new CliFailure(
-                        ExitCode.USAGE,
+                throw CliFailure.misused(
                         "%s was compacted after the last entry in %s, which is older than the topic's tombstone retention, so the file could keep deleted keys; nothing was written. Export to a new file"
                                 .formatted(name, file));
             }
             ranges.add(range);
         }
         if (!unmatched.isEmpty()) {
-            throw new CliFailure(
-                    ExitCode.USAGE,
+            throw CliFailure.misused(
                     "%s holds entries of partition %d, which is not part of %s; nothing was written. Choose another file"
                             .formatted(file, unmatched.firstKey(), partitions.name()));
         }
@@ -270,8 +265,7 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
                                 || there.time() == null
                                 || last.time().equals(there.time()));
         if (!isSame) {
-            throw new CliFailure(
-                    ExitCode.USAGE,
+            throw CliFailure.misused(
                     ("%s ends with entry %s, but topic %s has a different entry or no entry"
                                     + " at that place; nothing was written. Choose another file")
                             .formatted(file, last.place(), name));
@@ -294,8 +288,7 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
             Optional<Range> rest = Optional.of(range);
             for (int round = 0; rest.isPresent(); round++) {
                 if (round > EXTENSIONS_MAX) {
-                    throw new CliFailure(
-                            ExitCode.REFUSED,
+                    throw CliFailure.refused(
                             "%s is compacted and grows faster than it can be exported, so keys may be missing; run the same command again to resume, or use 'walrus backup'"
                                     .formatted(range.name()));
                 }
@@ -334,8 +327,7 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
             return;
         }
         if (done.tombstones().wasMissedDuring(connection.state(done.name()), Instant.now())) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "%s was compacted during an export that outlasted its tombstone retention, so the output may keep deleted keys; discard it, and use 'walrus backup' or raise 'walrus topic config --tombstone-retention'"
                             .formatted(done.name()));
         }

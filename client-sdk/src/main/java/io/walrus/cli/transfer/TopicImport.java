@@ -7,7 +7,6 @@ import io.walrus.cli.input.LineSource;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.cli.output.EntryWriter;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.retention.DelayWarning;
 import io.walrus.cli.retention.KeyWarning;
 import io.walrus.cli.transfer.ImportProgress.Position;
@@ -108,8 +107,7 @@ final class TopicImport {
             if (!progress.topic().equals(topic)
                     || progress.topicId() != first.topicId()
                     || progress.routing().partitions() > targets.size()) {
-                throw new CliFailure(
-                        ExitCode.USAGE,
+                throw CliFailure.misused(
                         ("%s records an import into topic %s, which is a different topic or has"
                                         + " been recreated; remove the file to import from the first line")
                                 .formatted(file, progress.topic()));
@@ -154,8 +152,7 @@ final class TopicImport {
     }
 
     private CliFailure changed(long lines) {
-        return new CliFailure(
-                ExitCode.USAGE,
+        return CliFailure.misused(
                 "the first %,d lines of %s have changed since they were sent; remove %s to import from the first line"
                         .formatted(lines, source, file));
     }
@@ -278,16 +275,14 @@ final class TopicImport {
                 progress.write(file);
             }
         } catch (IOException failure) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
+            throw CliFailure.refused(
                     "cannot save the progress to %s (%s); choose another file with --progress. %s"
                             .formatted(file, failure, account()));
         }
     }
 
     private CliFailure failed(long line, String what) {
-        return new CliFailure(
-                ExitCode.REFUSED, "%s, line %d: %s. %s".formatted(source, line, what, account()));
+        return CliFailure.refused("%s, line %d: %s. %s".formatted(source, line, what, account()));
     }
 
     /** How many entries are stored, and how to go on. */

@@ -9,7 +9,6 @@ import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.input.InputOptions;
 import io.walrus.cli.input.LineSource;
 import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.ShutdownHook;
 import io.walrus.cli.retention.DelayWarning;
 import io.walrus.protocol.Command;
@@ -116,10 +115,9 @@ public final class TopicImportCommand extends ServerCommand implements Runnable 
             }
             root().note(run.account());
         } catch (NoSuchFileException missing) {
-            throw new CliFailure(ExitCode.USAGE, "no such file: " + missing.getFile());
+            throw CliFailure.misused("no such file: " + missing.getFile());
         } catch (IOException failure) {
-            throw new CliFailure(
-                    ExitCode.REFUSED, "cannot read " + source + ": " + failure.getMessage());
+            throw CliFailure.refused("cannot read " + source + ": " + failure.getMessage());
         }
     }
 
