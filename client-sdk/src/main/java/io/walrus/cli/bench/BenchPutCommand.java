@@ -2,7 +2,6 @@ package io.walrus.cli.bench;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.command.ServerCommand;
-import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
@@ -107,9 +106,7 @@ final class BenchPutCommand extends ServerCommand implements Callable<Integer> {
                 requireRight(connection, RightsProbe.toRead(name), "read " + name);
             }
             int frameBytesMax =
-                    Math.min(
-                            FrameParser.FRAME_BYTES_MAX,
-                            FrameLimit.of(connection.ask(new Command.Hello())).bytesMax());
+                    Math.min(FrameParser.FRAME_BYTES_MAX, connection.askFrameLimit().bytesMax());
             long headerBytes = CommandWriter.bodyBytesMax(new Command.Put(name, Buffer.buffer()));
             Limits.check(commandLine(), "--size", size, 0, frameBytesMax - headerBytes);
         }

@@ -97,7 +97,7 @@ final class ClusterAcceptLossCommand extends ServerCommand implements Runnable {
     }
 
     private static MissingSegments ask(ServerConnection connection, LossCommand request) {
-        return ServerConnection.report(connection.call(request), MissingSegments.class);
+        return connection.call(request, MissingSegments.class);
     }
 
     private static String describe(MissingSegments.Segment segment) {

@@ -51,9 +51,7 @@ record ClusterHealth(
      * addresses may be out of this client's reach, which does not affect a node's verdict.
      */
     static ClusterHealth ask(ServerConnection connection) {
-        MetricsReport cluster =
-                ServerConnection.report(
-                        connection.call(new Command.Metrics()), MetricsReport.class);
+        MetricsReport cluster = connection.metrics();
         List<NodeAnswer> nodes = askNodes(connection, cluster);
         ReplicaView replicas = replicas(cluster, nodes);
         Optional<JsonObject> reply = askVerdict(connection, cluster, nodes);

@@ -21,10 +21,8 @@ public record OpenTransaction(String partition, long number, long offset) {
         }
         var request = new TransactionCommand.Status(partition);
         Reply reply = connection.retry(() -> connection.client().send(request));
-        if (reply instanceof Reply.Err err) {
-            throw ServerConnection.refused(err);
-        }
-        PartitionStatus status = ServerConnection.report(reply, PartitionStatus.class);
+        PartitionStatus status =
+                ServerConnection.report(ServerConnection.accepted(reply), PartitionStatus.class);
         return status.open().stream()
                 .findFirst()
                 .map(open -> new OpenTransaction(partition, open.transaction(), status.stable()));

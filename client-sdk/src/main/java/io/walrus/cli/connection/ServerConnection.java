@@ -16,6 +16,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.report.MetricsReport;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
 import io.walrus.text.JsonText;
@@ -118,29 +119,40 @@ public final class ServerConnection implements AutoCloseable {
      * Sends a command and waits for its reply; ERR and everything worse is a {@link CliFailure}.
      */
     public Reply call(Command command) {
-        Reply reply = await(client.send(command));
-        if (reply instanceof Reply.Err err) {
-            throw refused(err);
-        }
-        return reply;
+        return accepted(ask(command));
+    }
+
+    /** Like {@link #call(Command)}, for a reply that holds a report. */
+    public <R extends Record> R call(Command command, Class<R> type) {
+        return report(call(command), type);
     }
 
     /** Like {@link #call(Command)}, for the topic with that id only; 0 stands for any. */
     public Reply call(long topicId, Command.OnTopic command) {
         Reply reply = ask(topicId == 0 ? command : new PinnedCommand(topicId, 0, command));
-        if (reply instanceof Reply.Err err) {
-            if (topicId != 0 && err.code() == ErrorCode.NO_COMMAND) {
-                // The server may be too old for the id.
-                return call(command);
-            }
-            throw refused(err);
+        if (topicId != 0 && reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND) {
+            // The server may be too old for the id.
+            return call(command);
         }
-        return reply;
+        return accepted(reply);
+    }
+
+    public JsonObject callForJson(Command command) {
+        return json((Reply.Json) call(command));
+    }
+
+    public MetricsReport metrics() {
+        return call(new Command.Metrics(), MetricsReport.class);
+    }
+
+    /** Returns the node's limit, which may differ from this connection's {@link #frameLimit}. */
+    public FrameLimit askFrameLimit() {
+        return FrameLimit.of(ask(new Command.Hello()));
     }
 
     /** Returns the reply to STATE for a topic or a partition. */
     public TopicState state(String name) {
-        return report(call(new Command.State(name)), TopicState.class);
+        return call(new Command.State(name), TopicState.class);
     }
 
     /** Reads the report in a reply that is not an error. */
@@ -181,6 +193,14 @@ public final class ServerConnection implements AutoCloseable {
             throw CliFailure.refused(
                     "the server's reply is not a JSON object; use -o json to see it");
         }
+    }
+
+    /** Returns the reply, or throws a {@link CliFailure} if it is an error. */
+    public static Reply accepted(Reply reply) {
+        if (reply instanceof Reply.Err err) {
+            throw refused(err);
+        }
+        return reply;
     }
 
     public static CliFailure refused(Reply.Err err) {

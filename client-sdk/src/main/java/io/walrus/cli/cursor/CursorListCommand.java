@@ -14,7 +14,6 @@ import io.walrus.cli.output.TextTable;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ReadableEntries;
-import io.walrus.protocol.Reply;
 import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -68,9 +67,7 @@ final class CursorListCommand extends ServerCommand implements Runnable {
         Map<String, JsonObject> committed = new HashMap<>();
         Map<String, List<JsonObject>> cursors = new LinkedHashMap<>();
         for (String partition : partitions.names()) {
-            JsonObject places =
-                    ServerConnection.json(
-                            (Reply.Json) connection.call(new Command.Cursors(partition)));
+            JsonObject places = connection.callForJson(new Command.Cursors(partition));
             committed.put(partition, places);
             places.fieldNames().forEach(cursor -> cursors.put(cursor, new ArrayList<>()));
         }

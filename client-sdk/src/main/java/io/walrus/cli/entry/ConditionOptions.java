@@ -12,7 +12,6 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.retention.KeyWarning;
 import io.walrus.client.KeyedEntry;
 import io.walrus.client.WalrusClient;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.RecordCommand;
@@ -79,7 +78,7 @@ public final class ConditionOptions {
             ServerConnection connection,
             String name,
             IntFunction<List<TopicRecord>> input) {
-        FrameLimit limit = FrameLimit.of(connection.ask(new Command.Hello()));
+        FrameLimit limit = connection.askFrameLimit();
         List<TopicRecord> records = input.apply(limit.bytesMax());
         try (ServerConnection resending = connection.resending(limit, new CompressOption())) {
             long end = ServerConnection.await(append(resending.client(), name, records));

@@ -127,10 +127,7 @@ final class KeyTail {
         var read = new RecordCommand.ReadKey(partition, next, KeyPage.SCANNED_BYTES_MAX, key);
         var command = topicId == 0 ? read : new PinnedCommand(topicId, 0, read);
         Reply reply = connection.retry(() -> connection.client().send(command));
-        if (reply instanceof Reply.Err err) {
-            throw ServerConnection.refused(err);
-        }
-        KeyPage page = KeyPage.of(reply);
+        KeyPage page = KeyPage.of(ServerConnection.accepted(reply));
         topicId = page.topicId();
         if (page.gap() != KeyPage.Gap.NONE && reportedGap != next) {
             reportedGap = next;

@@ -231,7 +231,7 @@ public final class PutCommand extends ServerCommand implements Runnable {
             return;
         }
         // Only an entry beyond the default limit is worth asking the server for its own.
-        FrameLimit limit = FrameLimit.of(connection.ask(new Command.Hello()));
+        FrameLimit limit = connection.askFrameLimit();
         bytes.appendBuffer(read(in, Math.max(0, limit.bytesMax() + 1 - bytes.length()), source));
         checkEntryFits(bytes, limit.bytesMax(), source);
         try (ServerConnection wider = connection.withLimit(limit)) {

@@ -97,9 +97,7 @@ final class GroupMoveCommand extends ServerCommand implements Runnable {
                 .forEach(
                         (partition, state) -> {
                             var question = new GroupCommand.State(partition, group.name());
-                            GroupReport now =
-                                    ServerConnection.report(
-                                            connection.call(question), GroupReport.class);
+                            GroupReport now = connection.call(question, GroupReport.class);
                             Place to = place.in(connection.client(), partition);
                             Place start = TopicStates.start(state);
                             steps.add(

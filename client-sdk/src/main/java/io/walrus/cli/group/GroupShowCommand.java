@@ -8,7 +8,6 @@ import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.FormatOption;
 import io.walrus.cli.output.OutputFormat;
 import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.Reply;
 import io.walrus.text.JsonText;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -50,7 +49,6 @@ final class GroupShowCommand extends ServerCommand implements Runnable {
     }
 
     private JsonObject stateIn(ServerConnection connection, String name) {
-        return ServerConnection.json(
-                (Reply.Json) connection.call(new GroupCommand.State(name, group.name())));
+        return connection.callForJson(new GroupCommand.State(name, group.name()));
     }
 }

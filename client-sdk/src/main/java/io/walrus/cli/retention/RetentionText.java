@@ -2,11 +2,8 @@ package io.walrus.cli.retention;
 
 import io.walrus.cli.command.Preview;
 import io.walrus.cli.connection.ServerConnection;
-import io.walrus.protocol.Command;
-import io.walrus.protocol.Reply;
 import io.walrus.protocol.Retention;
 import io.walrus.report.Consequences;
-import io.walrus.report.MetricsReport;
 import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
@@ -26,8 +23,7 @@ public final class RetentionText {
     }
 
     public static Retention clusterRule(ServerConnection connection) {
-        Reply reply = connection.call(new Command.Metrics());
-        return ruleIn(ServerConnection.report(reply, MetricsReport.class).retention());
+        return ruleIn(connection.metrics().retention());
     }
 
     /** What is kept, as the end of a sentence. */

@@ -10,7 +10,6 @@ import io.walrus.client.TopicOptions;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Retention;
-import io.walrus.report.MetricsReport;
 import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
@@ -237,7 +236,7 @@ final class StorageOptions {
         }
         boolean hasLocalLimit = localMillis != null || localBytes != null;
         if (tiers || compacts || hasLocalLimit) {
-            String uploads = TiersText.uploadsOf(TopicPartitions.of(connection, topic).state());
+            String uploads = TiersText.uploadsOf(connection.state(topic));
             TiersText.obstacle(uploads)
                     .filter(why -> hasLocalLimit || !uploads.equals("off"))
                     .ifPresent(
@@ -251,9 +250,7 @@ final class StorageOptions {
     }
 
     static Optional<String> upgradeWarning(ServerConnection connection) {
-        return ServerConnection.report(connection.call(new Command.Metrics()), MetricsReport.class)
-                                .featureLevel()
-                        >= LEVEL
+        return connection.metrics().featureLevel() >= LEVEL
                 ? Optional.empty()
                 : Optional.of(
                         "warning: nothing is compressed or compacted until you run 'walrus cluster upgrade'");

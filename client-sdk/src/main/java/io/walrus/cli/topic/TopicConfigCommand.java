@@ -68,7 +68,7 @@ final class TopicConfigCommand extends ServerCommand implements Runnable {
     }
 
     private static void show(WalrusCommand root, ServerConnection connection, String name) {
-        TopicState state = TopicPartitions.of(connection, name).state();
+        TopicState state = connection.state(name);
         Map<String, String> set = state.settings();
         boolean isCompressed = !"uncompressed".equals(set.get(ConfigCommand.COMPRESSION_TYPE));
         boolean isCompacted = state.isCompacted();

@@ -1,5 +1,6 @@
 package io.walrus.cli.transaction;
 
+import io.walrus.cli.input.Limits;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryField;
 import io.walrus.protocol.TransactionCommand;
@@ -20,11 +21,8 @@ final class TransactionName {
     private boolean isId;
 
     TransactionCommand.Show request(CommandLine command) {
-        try {
-            return new TransactionCommand.Show(isNumber(), EntryField.parseKey(text).toString());
-        } catch (IllegalArgumentException invalid) {
-            throw new CommandLine.ParameterException(command, invalid.getMessage());
-        }
+        String name = EntryField.parseKey(text).toString();
+        return Limits.checked(command, "", () -> new TransactionCommand.Show(isNumber(), name));
     }
 
     private boolean isNumber() {

@@ -76,7 +76,7 @@ public final class SetAsideCommand extends Subcommand.Parent {
             SetAsideList page;
             do {
                 var request = new SetAsideRequest.ListSetAside(topics, copies.size());
-                JsonObject json = ServerConnection.json((Reply.Json) connection.call(request));
+                JsonObject json = connection.callForJson(request);
                 rows.addAll(json.getJsonArray("copies"));
                 page = ReportJson.read(json, SetAsideList.class);
                 copies.addAll(page.copies());

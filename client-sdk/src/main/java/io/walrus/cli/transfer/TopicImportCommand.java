@@ -3,7 +3,6 @@ package io.walrus.cli.transfer;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.CompressOption;
-import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.input.InputOptions;
@@ -135,6 +134,6 @@ public final class TopicImportCommand extends ServerCommand implements Runnable 
         ServerConnection shared = connect();
         // A missing topic or server is reported at once.
         shared.call(new Command.State(name));
-        return shared.resending(FrameLimit.of(shared.ask(new Command.Hello())), compress);
+        return shared.resending(shared.askFrameLimit(), compress);
     }
 }
