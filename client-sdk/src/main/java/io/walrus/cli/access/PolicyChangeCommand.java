@@ -77,7 +77,7 @@ abstract class PolicyChangeCommand extends PolicyCommand implements Runnable {
         plan.requests().forEach(calls()::change);
         if (printsJson()) {
             password.ifPresent(text -> json.put("password", text));
-            root().writeLine(JsonText.encode(json));
+            root().writeJson(json);
         } else if (password.isPresent()) {
             root().writeLine(password.orElseThrow());
             root().note(done + " Keep the password, because it cannot be shown again.");

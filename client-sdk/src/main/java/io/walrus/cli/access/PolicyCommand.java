@@ -1,14 +1,11 @@
 package io.walrus.cli.access;
 
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.internal.Policy;
 import io.walrus.report.ReportJson;
-import io.walrus.text.JsonText;
 import java.util.List;
 import picocli.CommandLine.Mixin;
 
@@ -24,7 +21,7 @@ abstract class PolicyCommand extends ServerCommand {
     }
 
     final boolean printsJson() {
-        return output.format() == OutputFormat.JSON;
+        return output.isJson();
     }
 
     final void require(boolean isValid, String otherwise) {
@@ -49,16 +46,8 @@ abstract class PolicyCommand extends ServerCommand {
             String ifEmpty) {
         boolean isEnforced = policy.isEnforced().orElse(false);
         if (printsJson()) {
-            root().writeLine(
-                            JsonText.encode(
-                                    JsonObject.of(
-                                            "enforced",
-                                            isEnforced,
-                                            key,
-                                            new JsonArray(
-                                                    items.stream()
-                                                            .map(ReportJson::write)
-                                                            .toList()))));
+            List<JsonObject> rows = items.stream().map(ReportJson::write).toList();
+            root().writeJson(JsonObject.of("enforced", isEnforced, key, rows));
         } else if (items.isEmpty()) {
             root().note(ifEmpty);
         } else {

@@ -8,7 +8,6 @@ import io.walrus.cli.input.DurationConverter;
 import io.walrus.cli.input.Limits;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.internal.Policy;
 import io.walrus.internal.store.DirectoryStore;
@@ -87,10 +86,7 @@ final class SnapshotCommand extends Subcommand.Parent {
                 throw CliFailure.refused(
                         "cannot read %s: %s".formatted(dir, DirectoryStore.reasonOf(failure)));
             }
-            root().writeLine(
-                            output.format() == OutputFormat.JSON
-                                    ? JsonText.encode(json)
-                                    : table.text());
+            root().writeLine(output.isJson() ? JsonText.encode(json) : table.text());
         }
 
         private static void add(

@@ -6,7 +6,6 @@ import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.input.DurationConverter;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.report.HealthReport;
 import io.walrus.report.MetricsReport;
@@ -65,7 +64,7 @@ final class ClusterHealthCommand extends ServerCommand implements Callable<Integ
     }
 
     private void print(ClusterHealth health) {
-        root().writeLine(output.format() == OutputFormat.JSON ? json(health) : table(health));
+        root().writeLine(output.isJson() ? json(health) : table(health));
     }
 
     private static String table(ClusterHealth health) {

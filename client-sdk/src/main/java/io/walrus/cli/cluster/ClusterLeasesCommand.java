@@ -5,7 +5,6 @@ import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
@@ -41,7 +40,7 @@ final class ClusterLeasesCommand extends ServerCommand implements Runnable {
                         .map(one -> new Lease(one.getKey(), one.getValue()))
                         .filter(lease -> node == null || node == lease.leader)
                         .toList();
-        root().writeLine(output.format() == OutputFormat.JSON ? json(leases) : table(leases));
+        root().writeLine(output.isJson() ? json(leases) : table(leases));
     }
 
     /** The epoch is null if the server does not report it. */

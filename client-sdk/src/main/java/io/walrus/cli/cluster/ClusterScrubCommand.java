@@ -4,7 +4,6 @@ import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -15,7 +14,6 @@ import io.walrus.report.ScrubReport.Node;
 import io.walrus.report.ScrubReport.Pass;
 import io.walrus.report.ScrubReport.Store;
 import io.walrus.text.ByteSize;
-import io.walrus.text.JsonText;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -68,8 +66,8 @@ final class ClusterScrubCommand extends ServerCommand implements Runnable {
         if (waits) {
             nodes = awaitEnd(connection, nodes);
         }
-        if (output.format() == OutputFormat.JSON) {
-            root().writeLine(JsonText.encode(ReportJson.write(new ScrubReport(nodes))));
+        if (output.isJson()) {
+            root().writeJson(ReportJson.write(new ScrubReport(nodes)));
         } else if (waits || onlyShows) {
             root().writeLine(table(nodes));
             storesOf(nodes).forEach(store -> root().writeLine(summaryOf(store)));

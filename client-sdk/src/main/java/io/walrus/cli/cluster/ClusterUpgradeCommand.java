@@ -8,14 +8,12 @@ import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.report.FeatureLevels;
 import io.walrus.report.ReportJson;
-import io.walrus.text.JsonText;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -55,7 +53,7 @@ final class ClusterUpgradeCommand extends ServerCommand implements Runnable {
         JsonObject before = levelsOf(connection);
         FeatureLevels levels = ReportJson.read(before, FeatureLevels.class);
         int target = targetIn(levels);
-        boolean isJson = output.format() == OutputFormat.JSON;
+        boolean isJson = output.isJson();
         boolean isUpgraded = false;
         if (!isJson) {
             root().writeLine(plan(levels, target));
@@ -65,9 +63,7 @@ final class ClusterUpgradeCommand extends ServerCommand implements Runnable {
         } finally {
             if (isJson) {
                 JsonObject now = isUpgraded ? levelsOf(connection) : before;
-                root().writeLine(
-                                JsonText.encode(
-                                        now.put("target", target).put("upgraded", isUpgraded)));
+                root().writeJson(now.put("target", target).put("upgraded", isUpgraded));
             }
         }
     }

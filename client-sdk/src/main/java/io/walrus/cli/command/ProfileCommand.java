@@ -15,7 +15,6 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.cli.output.FailureWording;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.text.JsonText;
 import java.nio.file.Files;
@@ -125,8 +124,8 @@ public final class ProfileCommand extends Subcommand.Parent {
                 exitCode = ExitCode.REFUSED;
             }
         }
-        if (output.format() == OutputFormat.JSON) {
-            root().writeLine(JsonText.encode(json));
+        if (output.isJson()) {
+            root().writeJson(json);
         } else if (!json.isEmpty()) {
             root().writeLine(table.text());
         } else if (exitCode == ExitCode.OK) {
@@ -161,10 +160,7 @@ public final class ProfileCommand extends Subcommand.Parent {
         JsonObject json = shown(name.get(), profiles().read(name.get()));
         var table = new TextTable().words("SETTING").words("VALUE");
         json.forEach(field -> table.row(field.getKey(), field.getValue()));
-        root().writeLine(
-                        output.format() == OutputFormat.JSON
-                                ? JsonText.encode(json)
-                                : table.text());
+        root().writeLine(output.isJson() ? JsonText.encode(json) : table.text());
     }
 
     @Command(name = "delete", description = "Delete a profile.", mixinStandardHelpOptions = true)

@@ -14,6 +14,7 @@ import io.walrus.cli.output.Separator;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TopicName;
+import io.walrus.text.JsonText;
 import io.walrus.text.PathText;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -223,6 +224,11 @@ public final class WalrusCommand implements Callable<Integer>, AutoCloseable {
     public void writeLine(String text) {
         writeEntry(Buffer.buffer(text));
         flush();
+    }
+
+    /** Prints a value as one line of JSON. */
+    public void writeJson(Object value) {
+        writeLine(JsonText.encode(value));
     }
 
     public void flush() {

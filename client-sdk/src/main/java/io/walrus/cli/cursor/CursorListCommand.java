@@ -9,12 +9,10 @@ import io.walrus.cli.connection.TopicEnd;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.client.Place;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ReadableEntries;
-import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -46,14 +44,14 @@ final class CursorListCommand extends ServerCommand implements Runnable {
         ServerConnection connection = connect();
         TopicPartitions partitions = TopicPartitions.of(connection, name);
         Map<String, List<JsonObject>> cursors = cursors(connection, partitions);
-        if (output.format() == OutputFormat.JSON) {
+        if (output.isJson()) {
             var json = new JsonObject();
             cursors.forEach(
                     (cursor, places) ->
                             json.put(
                                     cursor,
                                     partitions.isSeveral() ? summed(places) : places.get(0)));
-            root().writeLine(JsonText.encode(json));
+            root().writeJson(json);
         } else if (cursors.isEmpty()) {
             root().note("EMPTY: " + topic + " has no named cursors");
         } else {

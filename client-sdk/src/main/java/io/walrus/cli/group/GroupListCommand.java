@@ -8,7 +8,6 @@ import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -19,7 +18,6 @@ import io.walrus.report.ReportJson;
 import io.walrus.text.JsonText;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -56,9 +54,9 @@ final class GroupListCommand extends ServerCommand implements Runnable {
                 kafkaGroupsOf(connection, topics).stream()
                         .filter(found -> !found.isEmpty())
                         .toList();
-        if (output.format() == OutputFormat.JSON) {
+        if (output.isJson()) {
             kafka.forEach(found -> groups.addAll(found.json()));
-            root().writeLine(JsonText.encode(groups));
+            root().writeJson(groups);
         } else if (groups.isEmpty() && kafka.isEmpty()) {
             root().note(
                             one == null
@@ -126,7 +124,8 @@ final class GroupListCommand extends ServerCommand implements Runnable {
                         .map(json -> ReportJson.read((JsonObject) json, GroupReport.class))
                         .toList();
         TextTable table =
-                (showsTopic ? new TextTable().words("TOPIC") : new TextTable())
+                new TextTable()
+                        .words("TOPIC")
                         .words("GROUP")
                         .numbers("WAITING")
                         .numbers("TAKEN")
@@ -135,31 +134,23 @@ final class GroupListCommand extends ServerCommand implements Runnable {
                         .numbers("DEAD")
                         .numbers("MISSED")
                         .numbers("OLDEST")
-                        .words("ORDER");
-        boolean isAnyDelayed = groups.stream().anyMatch(group -> group.delayed() > 0);
-        if (isAnyDelayed) {
-            table.numbers("DELAYED");
-        }
+                        .words("ORDER")
+                        .numbers("DELAYED")
+                        .showOnlyIf(showsTopic, "TOPIC")
+                        .showOnlyIf(groups.stream().anyMatch(one -> one.delayed() > 0), "DELAYED");
         for (GroupReport group : groups) {
-            List<Object> row =
-                    new ArrayList<>(
-                            Arrays.asList(
-                                    group.group(),
-                                    group.waiting(),
-                                    group.taken(),
-                                    group.overdue(),
-                                    group.redelivered(),
-                                    group.deadLetters(),
-                                    group.missed(),
-                                    Duration.ofMillis(group.oldestMillis()).toSeconds() + "s",
-                                    group.byKey() ? "by key" : "-"));
-            if (showsTopic) {
-                row.add(0, group.topic());
-            }
-            if (isAnyDelayed) {
-                row.add(group.delayed());
-            }
-            table.row(row.toArray());
+            table.row(
+                    group.topic(),
+                    group.group(),
+                    group.waiting(),
+                    group.taken(),
+                    group.overdue(),
+                    group.redelivered(),
+                    group.deadLetters(),
+                    group.missed(),
+                    Duration.ofMillis(group.oldestMillis()).toSeconds() + "s",
+                    group.byKey() ? "by key" : "-",
+                    group.delayed());
         }
         return table.text();
     }

@@ -6,9 +6,7 @@ import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.protocol.GroupCommand;
-import io.walrus.text.JsonText;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 
@@ -37,8 +35,8 @@ final class GroupShowCommand extends ServerCommand implements Runnable {
     }
 
     private void showWorkQueue(ServerConnection connection) {
-        if (output.format() == OutputFormat.JSON) {
-            root().writeLine(JsonText.encode(stateIn(connection, group.topic())));
+        if (output.isJson()) {
+            root().writeJson(stateIn(connection, group.topic()));
             return;
         }
         var rows = new JsonArray();

@@ -14,7 +14,6 @@ import io.walrus.internal.OffsetsChange.Offset;
 import io.walrus.protocol.KafkaLag;
 import io.walrus.protocol.Partition;
 import io.walrus.report.TopicState;
-import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -36,7 +35,7 @@ final class KafkaGroupAdmin {
         KafkaGroups now = fetch(root);
         JsonObject json = now.json().getJsonObject(0);
         if (format == OutputFormat.JSON) {
-            root.writeLine(JsonText.encode(json));
+            root.writeJson(json);
         } else {
             root.writeLine(
                     "State: %s\nMembers: %s\n\n"

@@ -212,30 +212,29 @@ public record KafkaGroups(List<KafkaLag> groups, JsonObject states) {
 
     static String table(List<KafkaGroups> topics, boolean showsTopic) {
         TextTable table =
-                (showsTopic ? new TextTable().words("TOPIC") : new TextTable())
+                new TextTable()
+                        .words("TOPIC")
                         .words("KAFKA-GROUP")
                         .numbers("PARTITION")
                         .numbers("COMMITTED")
                         .numbers("END")
-                        .numbers("LAG");
-        topics.forEach(topic -> topic.groups.forEach(group -> addRows(table, group, showsTopic)));
+                        .numbers("LAG")
+                        .showOnlyIf(showsTopic, "TOPIC");
+        topics.forEach(topic -> topic.groups.forEach(group -> addRows(table, group)));
         return table.text();
     }
 
-    private static void addRows(TextTable table, KafkaLag group, boolean showsTopic) {
+    private static void addRows(TextTable table, KafkaLag group) {
         // Kafka allows any character in the name of a group.
         String shown = group.group().replaceAll("\\p{Cc}", "?");
         for (KafkaLag.Position at : group.positions()) {
             table.row(
-                    Stream.of(
-                                    group.topic(),
-                                    shown,
-                                    at.partition(),
-                                    cell(at.committed()),
-                                    cell(at.end()),
-                                    cell(at.lag()))
-                            .skip(showsTopic ? 0 : 1)
-                            .toArray());
+                    group.topic(),
+                    shown,
+                    at.partition(),
+                    cell(at.committed()),
+                    cell(at.end()),
+                    cell(at.lag()));
         }
     }
 

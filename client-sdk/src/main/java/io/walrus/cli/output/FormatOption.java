@@ -15,4 +15,8 @@ public final class FormatOption {
     public OutputFormat format() {
         return format;
     }
+
+    public boolean isJson() {
+        return format == OutputFormat.JSON;
+    }
 }

@@ -30,6 +30,14 @@ public final class TextTable {
         return column(heading, HorizontalAlign.RIGHT);
     }
 
+    /** Hides these columns unless they are needed. Each row still has cells for them. */
+    public TextTable showOnlyIf(boolean isNeeded, String... headings) {
+        columns.stream()
+                .filter(column -> List.of(headings).contains(column.getHeader()))
+                .forEach(column -> column.visible(isNeeded));
+        return this;
+    }
+
     /** Returns the cell for a text that is empty if it was not reported. */
     public static @Nullable String unknownIfEmpty(String text) {
         return text.isEmpty() ? null : text;

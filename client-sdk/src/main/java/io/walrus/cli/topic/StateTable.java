@@ -15,7 +15,6 @@ import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
 import io.walrus.report.Usage;
 import io.walrus.text.ByteSize;
-import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -63,9 +62,7 @@ final class StateTable {
             TopicStates.size(states.keySet(), usage)
                     .map(ReportJson::write)
                     .ifPresent(json::mergeIn);
-            root.writeLine(
-                    JsonText.encode(
-                            (kafka.isEmpty() ? json : json.put("kafka_groups", kafka.json()))));
+            root.writeJson(kafka.isEmpty() ? json : json.put("kafka_groups", kafka.json()));
             return;
         }
         boolean hasReplicas = isDetailed && !partitions.state().replicas().isEmpty();
@@ -83,28 +80,27 @@ final class StateTable {
             Map<String, Long> open,
             Map<String, Usage> usage,
             boolean hasReplicas) {
-        boolean isPartitioned = states.size() > 1;
-        TextTable table = isPartitioned ? new TextTable().numbers("PARTITION") : new TextTable();
-        table.numbers("SEGMENT").words("STATE").numbers("LEADER").numbers("ENTRIES");
-        if (hasReplicas) {
-            table.words("REPLICAS").numbers("MISSING");
-        }
-        if (!usage.isEmpty()) {
-            table.numbers("SIZE").numbers("STORED");
-        }
+        TextTable table =
+                new TextTable()
+                        .numbers("PARTITION")
+                        .numbers("SEGMENT")
+                        .words("STATE")
+                        .numbers("LEADER")
+                        .numbers("ENTRIES")
+                        .words("REPLICAS")
+                        .numbers("MISSING")
+                        .numbers("SIZE")
+                        .numbers("STORED")
+                        .showOnlyIf(states.size() > 1, "PARTITION")
+                        .showOnlyIf(hasReplicas, "REPLICAS", "MISSING")
+                        .showOnlyIf(!usage.isEmpty(), "SIZE", "STORED");
         states.forEach(
                 (name, state) -> {
                     for (int segment : numbers(state)) {
-                        List<Object> row =
-                                new ArrayList<>(
-                                        isPartitioned ? List.of(state.partition()) : List.of());
+                        List<Object> row = new ArrayList<>(List.of(state.partition()));
                         addSegment(row, state, segment, open.get(name));
-                        if (hasReplicas) {
-                            addReplicas(row, state, segment);
-                        }
-                        if (!usage.isEmpty()) {
-                            addSizes(row, usage.get(name), segment);
-                        }
+                        addReplicas(row, state, segment);
+                        addSizes(row, usage.get(name), segment);
                         table.row(row.toArray());
                     }
                 });

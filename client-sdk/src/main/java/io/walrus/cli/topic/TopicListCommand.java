@@ -11,7 +11,6 @@ import io.walrus.report.TopicState;
 import io.walrus.report.TopicState.Tiers;
 import io.walrus.report.Usage;
 import io.walrus.text.ByteSize;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,21 +57,8 @@ final class TopicListCommand extends ServerCommand implements Runnable {
         Map<String, TopicState> states = TopicStates.flatten(topics);
         Map<String, Long> open = TopicStates.openEntries(connection, states);
         Map<String, Long> entries = TopicStates.entries(connection, states, open);
-        TextTable table =
-                new TextTable()
-                        .words("TOPIC")
-                        .numbers("SEGMENTS")
-                        .numbers("LEADER")
-                        .numbers("ENTRIES");
         boolean isReplicated =
                 states.values().stream().anyMatch(state -> state.replicasWanted() > 0);
-        if (isReplicated) {
-            table.numbers("REPLICAS").numbers("MISSING");
-        }
-        boolean isPartitioned = states.size() > topics.size();
-        if (isPartitioned) {
-            table.numbers("PARTITIONS");
-        }
         // Only a sealed segment can be compressed.
         Map<String, Usage> usage =
                 states.values().stream().anyMatch(state -> TopicStates.sealedEntries(state) > 0)
@@ -81,44 +67,42 @@ final class TopicListCommand extends ServerCommand implements Runnable {
         boolean isCompressed =
                 usage.values().stream()
                         .anyMatch(one -> one.total().bytes() != one.total().storedBytes());
-        if (isCompressed) {
-            table.numbers("SIZE").numbers("STORED");
-        }
         boolean isTiered = TiersText.sumOf(states.values()).isPresent();
-        if (isTiered) {
-            table.numbers("LOCAL").numbers("REMOTE").numbers("TO-UPLOAD");
-        }
+        TextTable table =
+                new TextTable()
+                        .words("TOPIC")
+                        .numbers("SEGMENTS")
+                        .numbers("LEADER")
+                        .numbers("ENTRIES")
+                        .numbers("REPLICAS")
+                        .numbers("MISSING")
+                        .numbers("PARTITIONS")
+                        .numbers("SIZE")
+                        .numbers("STORED")
+                        .numbers("LOCAL")
+                        .numbers("REMOTE")
+                        .numbers("TO-UPLOAD")
+                        .showOnlyIf(isReplicated, "REPLICAS", "MISSING")
+                        .showOnlyIf(states.size() > topics.size(), "PARTITIONS")
+                        .showOnlyIf(isCompressed, "SIZE", "STORED")
+                        .showOnlyIf(isTiered, "LOCAL", "REMOTE", "TO-UPLOAD");
         topics.forEach(
                 (name, partitions) -> {
                     String count =
                             partitions.keySet().stream().mapToLong(entries::get).sum()
                                     + (open.keySet().containsAll(partitions.keySet()) ? "" : "+");
-                    List<Object> row =
-                            row(name, List.copyOf(partitions.values()), count, isReplicated);
-                    if (isPartitioned) {
-                        row.add(partitions.size());
-                    }
-                    if (isCompressed) {
-                        Optional<Usage.Size> size = TopicStates.size(partitions.keySet(), usage);
-                        row.add(size.map(Usage.Size::bytes).map(ByteSize::text).orElse(null));
-                        row.add(size.map(Usage.Size::storedBytes).map(ByteSize::text).orElse(null));
-                    }
-                    if (isTiered) {
-                        addTiers(row, TiersText.sumOf(partitions.values()));
-                    }
-                    table.row(row.toArray());
+                    Optional<Usage.Size> size = TopicStates.size(partitions.keySet(), usage);
+                    addRow(table, name, List.copyOf(partitions.values()), count, size);
                 });
         return table.text();
     }
 
-    private static void addTiers(List<Object> row, Optional<Tiers> tiers) {
-        row.add(tiers.map(Tiers::localBytes).map(ByteSize::text).orElse("-"));
-        row.add(tiers.map(Tiers::remoteBytes).map(ByteSize::text).orElse("-"));
-        row.add(tiers.map(Tiers::pendingBytes).map(ByteSize::text).orElse("-"));
-    }
-
-    private static List<Object> row(
-            String name, List<TopicState> states, String entries, boolean isReplicated) {
+    private static void addRow(
+            TextTable table,
+            String name,
+            List<TopicState> states,
+            String entries,
+            Optional<Usage.Size> size) {
         String leaders =
                 states.stream()
                         .map(TopicState::leaderNode)
@@ -127,19 +111,22 @@ final class TopicListCommand extends ServerCommand implements Runnable {
                         .sorted()
                         .map(String::valueOf)
                         .collect(Collectors.joining(","));
-        List<Object> row = new ArrayList<>();
-        row.add(name);
-        row.add(states.stream().mapToInt(TopicListCommand::segments).sum());
-        row.add(leaders.isEmpty() ? null : leaders);
-        row.add(entries);
-        if (isReplicated) {
-            row.add(states.get(0).replicasWanted());
-            row.add(
-                    states.stream()
-                            .flatMap(state -> state.missingReplicas().values().stream())
-                            .reduce(0, Integer::sum));
-        }
-        return row;
+        Optional<Tiers> tiers = TiersText.sumOf(states);
+        table.row(
+                name,
+                states.stream().mapToInt(TopicListCommand::segments).sum(),
+                TextTable.unknownIfEmpty(leaders),
+                entries,
+                states.get(0).replicasWanted(),
+                states.stream()
+                        .flatMap(state -> state.missingReplicas().values().stream())
+                        .reduce(0, Integer::sum),
+                states.size(),
+                size.map(Usage.Size::bytes).map(ByteSize::text).orElse(null),
+                size.map(Usage.Size::storedBytes).map(ByteSize::text).orElse(null),
+                tiers.map(Tiers::localBytes).map(ByteSize::text).orElse(null),
+                tiers.map(Tiers::remoteBytes).map(ByteSize::text).orElse(null),
+                tiers.map(Tiers::pendingBytes).map(ByteSize::text).orElse(null));
     }
 
     /** Compaction merges segments, so their numbers have gaps. */

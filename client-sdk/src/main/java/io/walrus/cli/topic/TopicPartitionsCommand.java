@@ -13,7 +13,6 @@ import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.input.Limits;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.client.OffsetRange;
 import io.walrus.protocol.Partition;
@@ -64,7 +63,7 @@ final class TopicPartitionsCommand extends ServerCommand implements Runnable {
         if (count == null) {
             List<Row> rows = describe(connection, partitions);
             root.writeLine(
-                    output.format() == OutputFormat.JSON
+                    output.isJson()
                             ? JsonText.encode(
                                     new JsonArray(rows.stream().map(ReportJson::write).toList()))
                             : table(rows));

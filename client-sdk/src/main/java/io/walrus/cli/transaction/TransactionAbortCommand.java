@@ -10,12 +10,10 @@ import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TransactionList;
 import io.walrus.report.TransactionList.Transaction;
-import io.walrus.text.JsonText;
 import java.util.Comparator;
 import java.util.Optional;
 import picocli.CommandLine;
@@ -49,8 +47,8 @@ final class TransactionAbortCommand extends ServerCommand implements Runnable {
         }
         // The number protects a later transaction that the producer has begun meanwhile.
         JsonObject reply = ask(connection, new TransactionCommand.Abort(number));
-        if (output.format() == OutputFormat.JSON) {
-            root().writeLine(JsonText.encode(reply.put("number", number)));
+        if (output.isJson()) {
+            root().writeJson(reply.put("number", number));
         }
         switch (reply.getString("state")) {
             case "aborting" -> root().note("Aborted " + subject + ".");

@@ -10,13 +10,11 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.command.WalrusCommand;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TransactionList;
 import io.walrus.report.TransactionList.Transaction;
-import io.walrus.text.JsonText;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -39,8 +37,8 @@ final class TransactionListCommand extends ServerCommand implements Runnable {
         JsonObject json = ask(connect(), new TransactionCommand.ListAll());
         TransactionList report = ReportJson.read(json, TransactionList.class);
         List<Transaction> all = report.transactions();
-        if (output.format() == OutputFormat.JSON) {
-            root.writeLine(JsonText.encode(json));
+        if (output.isJson()) {
+            root.writeJson(json);
         } else if (!all.isEmpty()) {
             root.writeLine(table(all));
         }

@@ -10,13 +10,11 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.cli.command.ServerCommand;
 import io.walrus.cli.output.EntryField;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TransactionList;
 import io.walrus.report.TransactionList.Transaction;
-import io.walrus.text.JsonText;
 import java.time.Instant;
 import java.util.List;
 import picocli.CommandLine;
@@ -42,8 +40,8 @@ final class TransactionShowCommand extends ServerCommand implements Runnable {
         TransactionList report = ReportJson.read(json, TransactionList.class);
         List<String> found =
                 report.transactions().stream().map(TransactionShowCommand::describe).toList();
-        if (output.format() == OutputFormat.JSON) {
-            root().writeLine(JsonText.encode(json));
+        if (output.isJson()) {
+            root().writeJson(json);
         } else if (!found.isEmpty()) {
             root().writeLine(String.join("\n\n", found));
         }

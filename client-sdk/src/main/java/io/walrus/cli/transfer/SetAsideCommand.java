@@ -12,7 +12,6 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryLine;
 import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.FormatOption;
-import io.walrus.cli.output.OutputFormat;
 import io.walrus.cli.output.TextTable;
 import io.walrus.client.Place;
 import io.walrus.internal.store.AtomicFile;
@@ -23,7 +22,6 @@ import io.walrus.protocol.StoredRecord;
 import io.walrus.report.ReportJson;
 import io.walrus.report.SetAsideList;
 import io.walrus.report.SetAsideList.Copy;
-import io.walrus.text.JsonText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -101,8 +99,8 @@ public final class SetAsideCommand extends Subcommand.Parent {
         @Override
         public void run() {
             List<Copy> copies = copiesOf(topic);
-            if (output.format() == OutputFormat.JSON) {
-                root().writeLine(JsonText.encode(rows));
+            if (output.isJson()) {
+                root().writeJson(rows);
             } else if (copies.isEmpty()) {
                 root().note(nothingOf(topic));
             } else {
