@@ -97,6 +97,6 @@ public final class Load {
         }
         return Future.all(started)
                 .compose(all -> Future.join(sessions.stream().map(SessionVerticle::ended).toList()))
-                .map(all -> LoadReport.of(sessions));
+                .map(all -> LoadReport.sum(all.list()));
     }
 }

@@ -1,59 +1,43 @@
 package io.walrus.cli.load;
 
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
-/** The results of a benchmark run: entry counts, and the latencies of the answered requests. */
-public final class LoadReport {
+/**
+ * The results of a benchmark run, or of one of its clients.
+ *
+ * @param entries the number of entries that were appended or consumed
+ * @param bytes the total payload size of those entries
+ * @param failures the number of failed requests
+ * @param histogram the latencies of the answered requests, in nanoseconds
+ * @param lastFailure the cause of one of the failures, if any request failed
+ */
+public record LoadReport(
+        long entries,
+        long bytes,
+        long failures,
+        long startNanos,
+        long nanos,
+        Histogram histogram,
+        Optional<Throwable> lastFailure) {
 
-    private final long entries;
-    private final long bytes;
-    private final long failures;
-    private final long nanos;
-    private final Histogram latencies;
-    private final Throwable lastFailure;
-
-    private LoadReport(List<SessionVerticle> sessions) {
-        entries = sessions.stream().mapToLong(SessionVerticle::entries).sum();
-        bytes = sessions.stream().mapToLong(SessionVerticle::bytes).sum();
-        failures = sessions.stream().mapToLong(SessionVerticle::failures).sum();
-        long start = sessions.get(0).startNanos();
-        nanos =
-                sessions.stream()
-                        .mapToLong(session -> session.lastAnswerNanos() - start)
+    static LoadReport sum(List<LoadReport> clients) {
+        long start = clients.get(0).startNanos;
+        var histogram = new Histogram(clients.get(0).histogram);
+        clients.forEach(client -> histogram.add(client.histogram));
+        return new LoadReport(
+                clients.stream().mapToLong(LoadReport::entries).sum(),
+                clients.stream().mapToLong(LoadReport::bytes).sum(),
+                clients.stream().mapToLong(LoadReport::failures).sum(),
+                start,
+                clients.stream()
+                        .mapToLong(one -> one.startNanos + one.nanos - start)
                         .max()
-                        .orElse(0);
-        latencies = new Histogram(sessions.get(0).latencies());
-        latencies.reset();
-        sessions.forEach(session -> latencies.add(session.latencies()));
-        lastFailure =
-                sessions.stream()
-                        .map(SessionVerticle::lastFailure)
-                        .filter(Objects::nonNull)
-                        .findFirst()
-                        .orElse(null);
-    }
-
-    static LoadReport of(List<SessionVerticle> sessions) {
-        return new LoadReport(sessions);
-    }
-
-    /** Returns the number of entries that were appended or consumed. */
-    public long entries() {
-        return entries;
-    }
-
-    /** Returns the total payload size of those entries, in bytes. */
-    public long bytes() {
-        return bytes;
-    }
-
-    /** Returns the number of failed requests. */
-    public long failures() {
-        return failures;
+                        .orElse(0),
+                histogram,
+                clients.stream().flatMap(client -> client.lastFailure.stream()).findFirst());
     }
 
     /** Returns the time from the first request to the last reply, in seconds. */
@@ -68,17 +52,12 @@ public final class LoadReport {
 
     /** Returns the latency at the given percentile, in milliseconds. */
     public double millisAt(double percentile) {
-        return latencies.getValueAtPercentile(percentile)
+        return histogram.getValueAtPercentile(percentile)
                 / (double) TimeUnit.MILLISECONDS.toNanos(1);
     }
 
     /** Returns a histogram of the latencies of all answered requests, shortest first. */
     public List<LatencyBucket> latencies() {
-        return LatencyBucket.of(latencies);
-    }
-
-    /** Returns the cause of one of the failures, if any request failed. */
-    public Optional<Throwable> lastFailure() {
-        return Optional.ofNullable(lastFailure);
+        return LatencyBucket.of(histogram);
     }
 }

@@ -7,6 +7,7 @@ import io.vertx.core.VerticleBase;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientOptions;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
@@ -34,10 +35,10 @@ final class SessionVerticle extends VerticleBase {
     private final LongSupplier nanoClock;
     private final LongAdder entriesSoFar;
     private final BooleanSupplier isStopped;
-    private final Promise<SessionVerticle> ended = Promise.promise();
+    private final Promise<LoadReport> ended = Promise.promise();
     private final Histogram latencies = new Histogram(LATENCY_NANOS_MAX, DIGITS);
 
-    // On the session's event loop only; read by others when ended.
+    // On the session's event loop only.
     private WalrusClient client;
     private long startNanos;
     private int sent;
@@ -84,38 +85,9 @@ final class SessionVerticle extends VerticleBase {
         return client.close();
     }
 
-    /** Completes with this when nothing more is sent and every reply is in. */
-    Future<SessionVerticle> ended() {
+    /** Completes when nothing more is sent and every reply is in. */
+    Future<LoadReport> ended() {
         return ended.future();
-    }
-
-    Histogram latencies() {
-        return latencies;
-    }
-
-    long entries() {
-        return entries;
-    }
-
-    long bytes() {
-        return bytes;
-    }
-
-    long failures() {
-        return failures;
-    }
-
-    long startNanos() {
-        return startNanos;
-    }
-
-    long lastAnswerNanos() {
-        return lastAnswerNanos;
-    }
-
-    /** What the last failed request failed with; null if none failed. */
-    Throwable lastFailure() {
-        return lastFailure;
     }
 
     private void advance() {
@@ -130,7 +102,10 @@ final class SessionVerticle extends VerticleBase {
             isOver = sent >= options.requestsOf(number);
         }
         if (isOver && inFlight == 0) {
-            ended.tryComplete(this);
+            long nanos = lastAnswerNanos - startNanos;
+            Optional<Throwable> cause = Optional.ofNullable(lastFailure);
+            ended.tryComplete(
+                    new LoadReport(entries, bytes, failures, startNanos, nanos, latencies, cause));
         }
     }
 
