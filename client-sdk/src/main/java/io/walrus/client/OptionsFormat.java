@@ -27,51 +27,43 @@ final class OptionsFormat<O> {
                             options -> new JsonArray(new ArrayList<>(options.getAddresses())),
                             WalrusClientOptions::setAddresses,
                             OptionsFormat::texts)
-                    .with(
+                    .withInt(
                             "connectTimeoutMillis",
                             WalrusClientOptions::getConnectTimeoutMillis,
-                            WalrusClientOptions::setConnectTimeoutMillis,
-                            OptionsFormat::integer)
-                    .with(
+                            WalrusClientOptions::setConnectTimeoutMillis)
+                    .withInt(
                             "requestTimeoutMillis",
                             WalrusClientOptions::getRequestTimeoutMillis,
-                            WalrusClientOptions::setRequestTimeoutMillis,
-                            OptionsFormat::integer)
-                    .with(
+                            WalrusClientOptions::setRequestTimeoutMillis)
+                    .withInt(
                             "connectRoundsMax",
                             WalrusClientOptions::getConnectRoundsMax,
-                            WalrusClientOptions::setConnectRoundsMax,
-                            OptionsFormat::integer)
-                    .with(
+                            WalrusClientOptions::setConnectRoundsMax)
+                    .withInt(
                             "reconnectPauseMillisMin",
                             WalrusClientOptions::getReconnectPauseMillisMin,
-                            WalrusClientOptions::setReconnectPauseMillisMin,
-                            OptionsFormat::integer)
-                    .with(
+                            WalrusClientOptions::setReconnectPauseMillisMin)
+                    .withInt(
                             "reconnectPauseMillisMax",
                             WalrusClientOptions::getReconnectPauseMillisMax,
-                            WalrusClientOptions::setReconnectPauseMillisMax,
-                            OptionsFormat::integer)
-                    .with(
+                            WalrusClientOptions::setReconnectPauseMillisMax)
+                    .withInt(
                             "inFlightMax",
                             WalrusClientOptions::getInFlightMax,
-                            WalrusClientOptions::setInFlightMax,
-                            OptionsFormat::integer)
-                    .with(
+                            WalrusClientOptions::setInFlightMax)
+                    .withInt(
                             "pendingMax",
                             WalrusClientOptions::getPendingMax,
-                            WalrusClientOptions::setPendingMax,
-                            OptionsFormat::integer)
+                            WalrusClientOptions::setPendingMax)
                     .with(
                             "pendingBytesMax",
                             WalrusClientOptions::getPendingBytesMax,
                             WalrusClientOptions::setPendingBytesMax,
                             OptionsFormat::whole)
-                    .with(
+                    .withInt(
                             "frameBytesMax",
                             WalrusClientOptions::getFrameBytesMax,
-                            WalrusClientOptions::setFrameBytesMax,
-                            OptionsFormat::integer)
+                            WalrusClientOptions::setFrameBytesMax)
                     .with(
                             "token",
                             WalrusClientOptions::getToken,
@@ -141,21 +133,18 @@ final class OptionsFormat<O> {
                             TopicReaderOptions::getTopicId,
                             TopicReaderOptions::setTopicId,
                             OptionsFormat::whole)
-                    .with(
+                    .withInt(
                             "readBytesMax",
                             TopicReaderOptions::getReadBytesMax,
-                            TopicReaderOptions::setReadBytesMax,
-                            OptionsFormat::integer)
-                    .with(
+                            TopicReaderOptions::setReadBytesMax)
+                    .withInt(
                             "pollMillisMax",
                             TopicReaderOptions::getPollMillisMax,
-                            TopicReaderOptions::setPollMillisMax,
-                            OptionsFormat::integer)
-                    .with(
+                            TopicReaderOptions::setPollMillisMax)
+                    .withInt(
                             "retriesMax",
                             TopicReaderOptions::getRetriesMax,
-                            TopicReaderOptions::setRetriesMax,
-                            OptionsFormat::integer)
+                            TopicReaderOptions::setRetriesMax)
                     .with(
                             "endingAtEnd",
                             TopicReaderOptions::isEndingAtEnd,
@@ -166,42 +155,36 @@ final class OptionsFormat<O> {
                             TopicReaderOptions::getCursor,
                             TopicReaderOptions::setCursor,
                             OptionsFormat::text)
-                    .with(
+                    .withInt(
                             "commitMillis",
                             TopicReaderOptions::getCommitMillis,
-                            TopicReaderOptions::setCommitMillis,
-                            OptionsFormat::integer);
+                            TopicReaderOptions::setCommitMillis);
 
     static final OptionsFormat<TopicWriterOptions> WRITER =
             new OptionsFormat<TopicWriterOptions>("writer")
-                    .with(
+                    .withInt(
                             "lingerMillis",
                             TopicWriterOptions::getLingerMillis,
-                            TopicWriterOptions::setLingerMillis,
-                            OptionsFormat::integer)
-                    .with(
+                            TopicWriterOptions::setLingerMillis)
+                    .withInt(
                             "batchEntriesMax",
                             TopicWriterOptions::getBatchEntriesMax,
-                            TopicWriterOptions::setBatchEntriesMax,
-                            OptionsFormat::integer)
-                    .with(
+                            TopicWriterOptions::setBatchEntriesMax)
+                    .withInt(
                             "batchBytesMax",
                             TopicWriterOptions::getBatchBytesMax,
-                            TopicWriterOptions::setBatchBytesMax,
-                            OptionsFormat::integer)
-                    .with(
+                            TopicWriterOptions::setBatchBytesMax)
+                    .withInt(
                             "queueBytesMax",
                             TopicWriterOptions::getQueueBytesMax,
-                            TopicWriterOptions::setQueueBytesMax,
-                            OptionsFormat::integer);
+                            TopicWriterOptions::setQueueBytesMax);
 
     static final OptionsFormat<TopicTakerOptions> TAKER =
             new OptionsFormat<TopicTakerOptions>("taker")
-                    .with(
+                    .withInt(
                             "entriesMax",
                             TopicTakerOptions::getEntriesMax,
-                            TopicTakerOptions::setEntriesMax,
-                            OptionsFormat::integer)
+                            TopicTakerOptions::setEntriesMax)
                     .with(
                             "endingAtEnd",
                             TopicTakerOptions::isEndingAtEnd,
@@ -218,11 +201,10 @@ final class OptionsFormat<O> {
 
     static final OptionsFormat<TransactionOptions> TRANSACTION =
             new OptionsFormat<TransactionOptions>("transaction")
-                    .with(
+                    .withInt(
                             "timeoutMillis",
                             TransactionOptions::getTimeoutMillis,
-                            TransactionOptions::setTimeoutMillis,
-                            OptionsFormat::integer)
+                            TransactionOptions::setTimeoutMillis)
                     .with(
                             "transactionalId",
                             TransactionOptions::getTransactionalId,
@@ -253,12 +235,11 @@ final class OptionsFormat<O> {
                                 }
                             },
                             OptionsFormat::flag)
-                    .with(
+                    .withInt(
                             "deliveriesMax",
                             options ->
                                     options.hasDeliveriesMax() ? options.getDeliveriesMax() : null,
-                            TopicGroupOptions::setDeliveriesMax,
-                            OptionsFormat::integer)
+                            TopicGroupOptions::setDeliveriesMax)
                     .with(
                             "deadLetters",
                             options -> options.hasDeadLetters() ? options.getDeadLetters() : null,
@@ -272,49 +253,29 @@ final class OptionsFormat<O> {
 
     static final OptionsFormat<TakeOptions> TAKE =
             new OptionsFormat<TakeOptions>("take")
-                    .with(
-                            "entriesMax",
-                            TakeOptions::getEntriesMax,
-                            TakeOptions::setEntriesMax,
-                            OptionsFormat::integer)
-                    .with(
-                            "bytesMax",
-                            TakeOptions::getBytesMax,
-                            TakeOptions::setBytesMax,
-                            OptionsFormat::integer)
-                    .with(
-                            "holdMillis",
-                            TakeOptions::getHoldMillis,
-                            TakeOptions::setHoldMillis,
-                            OptionsFormat::integer)
-                    .with(
-                            "waitMillis",
-                            TakeOptions::getWaitMillis,
-                            TakeOptions::setWaitMillis,
-                            OptionsFormat::integer);
+                    .withInt("entriesMax", TakeOptions::getEntriesMax, TakeOptions::setEntriesMax)
+                    .withInt("bytesMax", TakeOptions::getBytesMax, TakeOptions::setBytesMax)
+                    .withInt("holdMillis", TakeOptions::getHoldMillis, TakeOptions::setHoldMillis)
+                    .withInt("waitMillis", TakeOptions::getWaitMillis, TakeOptions::setWaitMillis);
 
     static final OptionsFormat<GroupWorkerOptions> WORKER =
             new OptionsFormat<GroupWorkerOptions>("worker")
-                    .with(
+                    .withInt(
                             "concurrency",
                             GroupWorkerOptions::getConcurrency,
-                            GroupWorkerOptions::setConcurrency,
-                            OptionsFormat::integer)
-                    .with(
+                            GroupWorkerOptions::setConcurrency)
+                    .withInt(
                             "holdMillis",
                             GroupWorkerOptions::getHoldMillis,
-                            GroupWorkerOptions::setHoldMillis,
-                            OptionsFormat::integer)
-                    .with(
+                            GroupWorkerOptions::setHoldMillis)
+                    .withInt(
                             "delayMillis",
                             GroupWorkerOptions::getDelayMillis,
-                            GroupWorkerOptions::setDelayMillis,
-                            OptionsFormat::integer)
-                    .with(
+                            GroupWorkerOptions::setDelayMillis)
+                    .withInt(
                             "delayMillisMax",
                             GroupWorkerOptions::getDelayMillisMax,
-                            GroupWorkerOptions::setDelayMillisMax,
-                            OptionsFormat::integer);
+                            GroupWorkerOptions::setDelayMillisMax);
 
     /** The getter returns null for an option that is not set, which is then left out. */
     private record Option<O>(Function<O, @Nullable Object> getter, BiConsumer<O, Object> setter) {}
@@ -336,6 +297,11 @@ final class OptionsFormat<O> {
                 new Option<>(
                         getter, (options, value) -> setter.accept(options, parser.apply(value))));
         return this;
+    }
+
+    private OptionsFormat<O> withInt(
+            String name, Function<O, @Nullable Object> getter, BiConsumer<O, Integer> setter) {
+        return with(name, getter, setter, OptionsFormat::integer);
     }
 
     JsonObject write(O options) {
