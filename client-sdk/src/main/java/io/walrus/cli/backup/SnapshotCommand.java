@@ -215,9 +215,7 @@ final class SnapshotCommand extends Subcommand.Parent {
                 throw usageError(
                         "specify what to keep, with --keep-last N, --keep-within AGE or both");
             }
-            if (count != null) {
-                Limits.check(commandLine(), "--keep-last", count, 1, Integer.MAX_VALUE);
-            }
+            Limits.checkIfGiven(commandLine(), "--keep-last", count, 1, Integer.MAX_VALUE);
             // Someone who types 30 means days, but a number alone is read as seconds.
             var typed = spec().findOption("--keep-within").originalStringValues();
             if (age != null && typed.get(typed.size() - 1).matches("[0-9]+")) {

@@ -3,8 +3,6 @@ package io.walrus.cli.output;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.KeyedEntry;
 import io.walrus.protocol.TopicRecord;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
@@ -123,14 +121,8 @@ public enum EntryField {
      */
     private static String escaped(Buffer bytes, String reserved) {
         HexFormat escapes = HexFormat.of().withPrefix("\\x");
-        String text;
-        try {
-            text =
-                    StandardCharsets.UTF_8
-                            .newDecoder()
-                            .decode(ByteBuffer.wrap(bytes.getBytes()))
-                            .toString();
-        } catch (CharacterCodingException binary) {
+        String text = EntryLine.decodeUtf8(bytes.getBytes()).orElse(null);
+        if (text == null) {
             return escapes.formatHex(bytes.getBytes());
         }
         var out = new StringBuilder();

@@ -151,6 +151,11 @@ public record EntryLine(
                 && escapedBytesMax(bytes) > TEXT_BYTES_MAX) {
             return Optional.empty();
         }
+        return decodeUtf8(bytes);
+    }
+
+    /** Returns the text, or nothing if the bytes are not valid UTF-8. */
+    static Optional<String> decodeUtf8(byte[] bytes) {
         try {
             return Optional.of(
                     StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
