@@ -8,7 +8,7 @@ import io.walrus.internal.CommittedOffset;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.adapter.console.ConsoleVerticle;
-import io.walrus.node.adapter.spi.RequestParts;
+import io.walrus.node.adapter.spi.AdapterParts;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.observe.event.EventLog;
 import io.walrus.node.observe.health.DiskForecast;
@@ -188,12 +188,12 @@ public final class NodeConsole {
     private final class WiredSource implements ClusterQuery.Source {
         @Override
         public CompletionStage<DataPlane> plane() {
-            return serving(requests()).thenApply(RequestParts::dataPlane);
+            return serving(requests()).thenApply(AdapterParts::dataPlane);
         }
 
         @Override
         public CompletionStage<Transactions> transactions() {
-            return serving(requests()).thenApply(RequestParts::transactions);
+            return serving(requests()).thenApply(AdapterParts::transactions);
         }
 
         @Override
@@ -213,7 +213,7 @@ public final class NodeConsole {
         }
     }
 
-    private Optional<RequestParts> requests() {
+    private Optional<AdapterParts> requests() {
         return wiring.dataPlane().map(DataPlaneWiring::requests);
     }
 

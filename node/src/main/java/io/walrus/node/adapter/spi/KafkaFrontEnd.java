@@ -31,7 +31,7 @@ public interface KafkaFrontEnd {
      */
     record Node(
             LeaseHolder self,
-            RequestParts plane,
+            AdapterParts plane,
             MetadataService metadata,
             Supplier<Set<Integer>> liveNodes,
             Scheduler scheduler,

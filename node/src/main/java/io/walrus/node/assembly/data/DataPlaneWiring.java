@@ -11,7 +11,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.adapter.membership.RaftMembershipChanges;
-import io.walrus.node.adapter.spi.RequestParts;
+import io.walrus.node.adapter.spi.AdapterParts;
 import io.walrus.node.adapter.verb.BackupHandlers;
 import io.walrus.node.adapter.verb.CommitHandlers;
 import io.walrus.node.adapter.verb.GroupHandlers;
@@ -136,7 +136,7 @@ public final class DataPlaneWiring {
     private final WaitHandlers waits;
     private final RequestHandlers handlers;
     private final NativeVerbs verbs;
-    private final RequestParts requests;
+    private final AdapterParts requests;
     private final ObservedParts observed;
     private final RaftMembershipChanges.Parts membership;
     private final RoutingVerticle.Parts routing;
@@ -489,7 +489,7 @@ public final class DataPlaneWiring {
                         });
 
         this.requests =
-                new RequestParts(
+                new AdapterParts(
                         dataPlane,
                         transactions,
                         partitionTransactions,
@@ -531,7 +531,7 @@ public final class DataPlaneWiring {
         return handlers;
     }
 
-    public RequestParts requests() {
+    public AdapterParts requests() {
         return requests;
     }
 

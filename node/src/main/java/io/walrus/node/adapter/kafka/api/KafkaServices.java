@@ -3,8 +3,8 @@ package io.walrus.node.adapter.kafka.api;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.node.adapter.spi.AdapterParts;
 import io.walrus.node.adapter.spi.KafkaOptions;
-import io.walrus.node.adapter.spi.RequestParts;
 import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.storage.LogDirectory;
@@ -28,7 +28,7 @@ import java.util.random.RandomGenerator;
  */
 public record KafkaServices(
         LeaseHolder self,
-        RequestParts plane,
+        AdapterParts plane,
         MetadataService metadata,
         Supplier<Set<Integer>> liveNodes,
         Scheduler scheduler,

@@ -20,7 +20,7 @@ import io.walrus.node.task.Limits;
  * @param partitionTransactions the transactions in the partitions that this node leads
  * @param committedOffsets the state of the Kafka groups that this node coordinates
  */
-public record RequestParts(
+public record AdapterParts(
         DataPlane dataPlane,
         Transactions transactions,
         PartitionTransactions partitionTransactions,
