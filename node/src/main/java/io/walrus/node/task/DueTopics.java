@@ -51,8 +51,15 @@ public final class DueTopics {
     }
 
     /** Makes all sleeping topics due, and returns whether any topic is due now. */
-    public boolean wakeAll() {
-        return !at(Long.MAX_VALUE).isEmpty();
+    public synchronized boolean wakeAll() {
+        wakeUntil(Long.MAX_VALUE);
+        return !due.isEmpty();
+    }
+
+    private void wakeUntil(long millis) {
+        while (!deadlines.isEmpty() && deadlines.first().millis() <= millis) {
+            add(deadlines.first().topic());
+        }
     }
 
     /** Returns when the next topic is due, or {@link Long#MAX_VALUE} if none has a deadline. */
@@ -65,9 +72,7 @@ public final class DueTopics {
 
     /** Returns the topics that are due, including those whose deadlines are not after this time. */
     synchronized List<String> at(long nowMillis) {
-        while (!deadlines.isEmpty() && deadlines.first().millis() <= nowMillis) {
-            add(deadlines.first().topic());
-        }
+        wakeUntil(nowMillis);
         return List.copyOf(due);
     }
 

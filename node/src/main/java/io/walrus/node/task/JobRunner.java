@@ -39,6 +39,7 @@ public abstract class JobRunner implements MaintainedPart {
     private final Map<String, Backoff> backoffs = new HashMap<>();
     private final Queue<String> round = new ArrayDeque<>();
     private int roundSize;
+    private volatile boolean isPostponed;
     private volatile boolean isStopped;
 
     protected JobRunner(JobOutcomes outcomes, Supplier<Backoff> newBackoff) {
@@ -129,6 +130,14 @@ public abstract class JobRunner implements MaintainedPart {
         return CompletableFuture.completedStage(millis);
     }
 
+    /**
+     * Like {@link #after}, for a turn that has not tried its work, so an earlier failure stands.
+     */
+    protected final CompletionStage<Long> postpone(long millis) {
+        isPostponed = true;
+        return after(millis);
+    }
+
     private boolean tick() {
         startRound();
         return false;
@@ -167,21 +176,27 @@ public abstract class JobRunner implements MaintainedPart {
     }
 
     private CompletionStage<Long> attempt(String partition) {
-        return outcomes.attempt(
-                        partition,
-                        partition,
-                        () -> !isStopped && isWanted(partition),
-                        () -> takeTurn(partition))
+        isPostponed = false;
+        return CompletableFuture.completedStage(partition)
+                .thenCompose(this::takeTurn)
                 .handle(
-                        (millis, failure) -> {
-                            if (failure != null) {
-                                return backoffs.computeIfAbsent(
-                                                partition, first -> newBackoff.get())
-                                        .failed();
-                            }
-                            backoffs.remove(partition);
-                            return millis;
-                        });
+                        (millis, failure) ->
+                                failure == null
+                                        ? ended(partition, millis)
+                                        : failed(partition, failure));
+    }
+
+    private long ended(String partition, long millis) {
+        if (!isPostponed) {
+            outcomes.succeeded(partition, partition);
+            backoffs.remove(partition);
+        }
+        return millis;
+    }
+
+    private long failed(String partition, Throwable failure) {
+        outcomes.failed(partition, partition, () -> !isStopped && isWanted(partition), failure);
+        return backoffs.computeIfAbsent(partition, first -> newBackoff.get()).failed();
     }
 
     private void schedule(String partition, long millis) {

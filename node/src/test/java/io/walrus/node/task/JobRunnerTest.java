@@ -97,6 +97,20 @@ final class JobRunnerTest {
         assertThat(turns).isEmpty();
     }
 
+    @Test
+    void postponedTurnsDoNotHideAFailure() {
+        turn =
+                partition ->
+                        turns.size() % 2 == 0
+                                ? job.postpone(1_000).toCompletableFuture().join()
+                                : fail(partition);
+        change("a");
+
+        runFor(90_000);
+
+        assertThat(failing.current()).hasSize(1);
+    }
+
     private static long fail(String partition) {
         throw new IllegalStateException(partition + " has no leader");
     }

@@ -238,7 +238,7 @@ public final class Cleaner extends JobRunner {
         }
         long waitMillis = pausedMillis(StoredTopic.of(topic));
         if (waitMillis > 0 || !clock.isConfirmed()) {
-            return after(Math.max(waitMillis, RETRY_MILLIS_MIN));
+            return postpone(Math.max(waitMillis, RETRY_MILLIS_MIN));
         }
         return sizesOf(topic)
                 .thenApply(sizes -> CompactionPlan.of(factsOf(view, topic, live, sizes)))
@@ -262,7 +262,7 @@ public final class Cleaner extends JobRunner {
                 .exceptionallyCompose(
                         failure -> {
                             repairs.failed(topic, damaged, failure);
-                            return after(RETRY_MILLIS_MIN);
+                            return postpone(RETRY_MILLIS_MIN);
                         });
     }
 
@@ -283,11 +283,11 @@ public final class Cleaner extends JobRunner {
             long endMillis =
                     seen.sinceMillis() + PATIENCE_MILLIS + bytes / PATIENCE_BYTES_PER_MILLI;
             if (endMillis > clock.monotonicMillis()) {
-                return after(endMillis - clock.monotonicMillis());
+                return postpone(endMillis - clock.monotonicMillis());
             }
         }
         return CompactionPass.abandon(node, StoredTopic.of(topic), generation)
-                .thenApply(ended -> NEVER);
+                .thenCompose(ended -> postpone(NEVER));
     }
 
     /** Asks the readers and saves the producers only for a pass that is otherwise due. */

@@ -139,12 +139,12 @@ final class CatalogWriter extends JobRunner {
     protected CompletionStage<Long> takeTurn(String partition) {
         long waitMillis = millisUntilAge(partition, INTERVAL_MILLIS);
         if (waitMillis > 0) {
-            return after(waitMillis);
+            return postpone(waitMillis);
         }
         ClusterMetadata view = node.view();
         TopicMetadata topic = ledHere(view, partition).orElse(null);
         if (topic == null || !node.mayWriteToStore()) {
-            return after(OWNER_POLL_MILLIS);
+            return postpone(OWNER_POLL_MILLIS);
         }
         if (confirmedOf(topic, RECHECK_MILLIS)
                 .filter(known -> known.epoch() == topic.epoch())
