@@ -15,8 +15,11 @@ public record MemoryPlan(long heapBytes, long budgetBytes) {
     /** One node may lead all partitions of the offsets topic. */
     static final int KAFKA_COORDINATORS = 3;
 
-    /** Producers and Kafka groups keep room to grow, so that a stuck group does not stop them. */
-    static final int HEADROOM_PERCENT = 50;
+    /**
+     * Producers and Kafka groups keep room to grow, so that a stuck group does not stop them. With
+     * two thirds or less, producers would always count as short of memory beside it.
+     */
+    static final int HEADROOM_PERCENT = 75;
 
     private static final int UNPLANNED_PERCENT = 15;
 

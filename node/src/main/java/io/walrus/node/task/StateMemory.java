@@ -1,5 +1,6 @@
 package io.walrus.node.task;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -16,6 +17,7 @@ public final class StateMemory {
     private final AtomicLong sharedFreeBytes;
     private final AtomicLong usedBytes = new AtomicLong();
 
+    private final AtomicBoolean wasFull = new AtomicBoolean();
     private volatile Runnable whenBelowLimit = () -> {};
 
     /** Creates a limit that shares nothing. */
@@ -52,6 +54,9 @@ public final class StateMemory {
 
     /** Returns whether a state of this size may grow. */
     public boolean mayGrow(long bytes) {
+        if (usedRatio() >= 1) {
+            wasFull.set(true);
+        }
         return bytes < SMALL_STATE_BYTES || Math.max(bytes, usedBytes.get()) < limitBytes();
     }
 
@@ -63,8 +68,14 @@ public final class StateMemory {
     public void add(long bytes) {
         long used = usedBytes.addAndGet(bytes);
         sharedFreeBytes.addAndGet(claimFor(used - bytes) - claimFor(used));
-        long limit = limitBytes();
-        if (used < limit && used - bytes >= limit) {
+        checkLimit();
+    }
+
+    /** Call it periodically, because the limit also rises when another kind shrinks. */
+    public void checkLimit() {
+        if (usedRatio() >= 1) {
+            wasFull.set(true);
+        } else if (wasFull.getAndSet(false)) {
             whenBelowLimit.run();
         }
     }

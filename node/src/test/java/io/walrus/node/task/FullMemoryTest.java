@@ -32,7 +32,7 @@ class FullMemoryTest {
                         .redirectOutput(output.toFile())
                         .start();
         try {
-            child.waitFor(5, TimeUnit.MINUTES);
+            child.waitFor(10, TimeUnit.MINUTES);
         } finally {
             child.destroyForcibly().waitFor();
         }

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -78,8 +79,8 @@ class MemoryPlanTest {
 
         memory.groups().add(memory.groups().limitBytes());
 
-        assertThat(memory.producers().limitBytes()).isEqualTo(30 * MIB);
-        assertThat(memory.kafkaCoordinator(0).limitBytes()).isEqualTo(15 * MIB);
+        assertThat(memory.producers().limitBytes()).isEqualTo(35 * MIB);
+        assertThat(memory.kafkaCoordinator(0).limitBytes()).isEqualTo(35 * MIB / 2);
     }
 
     @Test
@@ -91,6 +92,22 @@ class MemoryPlanTest {
         memory.producers().add(-60 * MIB);
 
         assertThat(memory.groups().mayGrow(70 * MIB)).isTrue();
+    }
+
+    @Test
+    void fullStateIsToldOnceThatAnotherKindHasShrunk() {
+        NodeMemory memory = memoryOf(new MemoryPlan(300 * MIB, 100 * MIB));
+        var calls = new AtomicInteger();
+        memory.groups().whenBelowLimit(calls::incrementAndGet);
+        memory.groups().add(70 * MIB);
+        memory.producers().add(60 * MIB);
+        assertThat(memory.groups().mayGrow(MIB)).isFalse();
+
+        memory.producers().add(-60 * MIB);
+        memory.groups().checkLimit();
+        memory.groups().checkLimit();
+
+        assertThat(calls).hasValue(1);
     }
 
     @Test

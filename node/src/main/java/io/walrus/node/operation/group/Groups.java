@@ -96,6 +96,7 @@ public final class Groups implements MaintainedPart {
     private final Scheduler scheduler;
     private final LongSupplier clockMillis;
     private final GroupMemory memory;
+    private final StateMemory states;
 
     private final Terms<GroupCoordinator> terms;
 
@@ -124,6 +125,7 @@ public final class Groups implements MaintainedPart {
             LongSupplier clockMillis) {
         this.runtime = runtime;
         this.terms = runtime.newTerms(LIMITS, states);
+        this.states = states;
         states.whenBelowLimit(terms::wakeAll);
         this.metadata = metadata;
         this.node = node;
@@ -192,6 +194,7 @@ public final class Groups implements MaintainedPart {
      */
     @Override
     public void monitor() {
+        states.checkLimit();
         wakeIfClockHasStepped();
         var unloaded = new ArrayList<TopicMetadata>();
         for (String name : PendingSets.takeAll(changed)) {
