@@ -40,7 +40,7 @@ public record MemoryPlan(long heapBytes, long budgetBytes) {
         DOWNLOAD_BUFFERS(8),
         /** Of the read-ahead: the total use up to which Kafka's next reply is prepared. */
         NEXT_FETCH(4),
-        /** Of the read-ahead: likewise for the replies after the next. */
+        /** Of the read-ahead: the total use up to which later replies are prepared. */
         LATER_FETCHES(1),
         /** Of the read-ahead: Kafka's fetch sessions. */
         FETCH_SESSIONS(2),

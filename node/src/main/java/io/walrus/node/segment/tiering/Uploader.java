@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -148,7 +149,7 @@ final class Uploader extends JobRunner {
         if (first.isEmpty()) {
             return after(POLL_MILLIS);
         }
-        CompletionStage<Void> freed = nextEnd.get();
+        CompletionStage<Void> freed = Objects.requireNonNull(nextEnd.get());
         return tryStart(view.topic(partition).orElseThrow(), first.get())
                 ? after(0)
                 : freed.thenCompose(

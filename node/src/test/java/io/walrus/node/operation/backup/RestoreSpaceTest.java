@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.CliResult;
 import io.walrus.protocol.ConfigCommand;
 import java.io.IOException;
@@ -62,7 +63,9 @@ final class RestoreSpaceTest extends BackupFixture {
         source.cli(
                         "backup " + backup,
                         request -> request,
-                        reply -> reply.replace("\"compression\":true", "\"compression\":false"))
+                        reply ->
+                                reply.replaceAll(
+                                        "(\"feature_level\":)\\d+", "$1" + FeatureLevel.RECOVERY))
                 .succeeded();
         assertThat(Files.size(backup.resolve("packs/00000001.pack"))).isGreaterThan(200 << 10);
         restore("u", 80).failedWith(1);
