@@ -64,7 +64,7 @@ final class ModuleMap {
             cli.access              : cli cli.command cli.connection cli.output internal protocol report
             cli.cursor              : cli.command cli.connection cli.input cli.output client protocol report
             cli.group               : cli.command cli.connection cli.input cli.output client internal protocol report
-            cli.transaction         : cli cli.command cli.connection cli.output protocol report
+            cli.transaction         : cli cli.command cli.connection cli.input cli.output protocol report
             cli.retention           : cli cli.command cli.connection cli.input cli.output client protocol report
             cli.bench               : cli cli.command cli.connection cli.input cli.load cli.output client internal protocol report
             cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention cli.transfer client internal.wire protocol report
