@@ -201,8 +201,29 @@ final class ScriptedMergedFilesTest {
         runWithDamagedObject(block, script -> assertObjectServesFrom(script, 0));
     }
 
-    /** Offloads the merged segment, changes the last byte of one of its blocks, and scrubs. */
+    @Test
+    void scrubIgnoresDamageThatWasTrimmedBeforeItWasFound() {
+        runWithUnnoticedDamage(
+                2,
+                script -> {
+                    script.clients.insist(new RecordCommand.Trim(TOPIC, 2));
+                    time.runFor(1_000);
+
+                    assertObjectServesFrom(script, 2);
+                });
+    }
+
     private void runWithDamagedObject(int block, Consumer<Script> steps) {
+        runWithUnnoticedDamage(
+                block,
+                script -> {
+                    scrub(script);
+                    steps.accept(script);
+                });
+    }
+
+    /** Offloads the merged segment, and changes the last byte of one of its blocks. */
+    private void runWithUnnoticedDamage(int block, Consumer<Script> steps) {
         run(
                 1,
                 cluster -> TieringChecks.attach(cluster, new SimulatedStore(time)),
@@ -219,7 +240,6 @@ final class ScriptedMergedFilesTest {
                     String key = script.topic().firstSegment().remote().orElseThrow().key();
                     tiered.awaitOffloaded();
                     tiered.store.flipBit(key, end - 1);
-                    scrub(script);
                     steps.accept(script);
                 });
     }

@@ -10,6 +10,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.read.EntryCollector;
 import io.walrus.node.segment.read.EntryForm;
 import io.walrus.node.segment.read.ReadBatch;
+import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -51,6 +52,31 @@ final class ScriptedReadsTest {
                             .rootCause()
                             .hasMessageContaining("try again");
                 });
+    }
+
+    /** In the test above, the files may be deleted first, which also ends the read. */
+    @Test
+    void queuedReadChecksItsSegmentWhileTheFilesStillExist() {
+        Script.run(time, 3, this::readWhileNoLongerHeld);
+    }
+
+    private void readWhileNoLongerHeld(Script script) {
+        script.append(List.of("a", "b"));
+        Node node = script.replicas().get(2).running().orElseThrow();
+        script.clients.insist(new Command.Roll(TOPIC));
+        script.append(List.of("c"));
+        var segment = StoredSegment.of(topicOf(script), 1);
+        var sink = EntryCollector.of(EntryForm.PAYLOAD, 10, 1 << 20);
+        Runnable requireHeld =
+                () -> {
+                    throw new IllegalStateException("no longer held");
+                };
+
+        var queued = node.store().reads().read(segment, 0, sink, requireHeld).toCompletableFuture();
+        assertThat(queued).isNotDone();
+        assertThat(time.runUntil(queued::isDone, 60_000)).isTrue();
+
+        assertThatThrownBy(queued::join).hasRootCauseMessage("no longer held");
     }
 
     /** A search by timestamp remembers what it has found in a whole segment. */
