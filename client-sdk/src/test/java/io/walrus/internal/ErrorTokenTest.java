@@ -56,6 +56,14 @@ final class ErrorTokenTest {
         assertThat(tokensIn(message)).containsExactly(ErrorToken.END, ErrorToken.GROWN);
     }
 
+    @Test
+    void releasedNodeGivesWayWithTheReplyOfAnUpgradedOne() {
+        String forwarded = ErrorToken.DOWNLOADING.mark("wait") + " (gave way to later requests)";
+
+        assertThat(tokensIn(forwarded))
+                .containsExactly(ErrorToken.GAVE_WAY, ErrorToken.DOWNLOADING);
+    }
+
     private static List<ErrorToken> tokensIn(String message) {
         return Arrays.stream(ErrorToken.values()).filter(token -> token.isIn(message)).toList();
     }

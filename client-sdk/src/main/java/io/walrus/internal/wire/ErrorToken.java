@@ -90,7 +90,9 @@ public enum ErrorToken {
                 return OptionalLong.of(token.group(2) == null ? 0 : Long.parseLong(token.group(2)));
             }
         }
-        return hasTokens ? OptionalLong.empty() : phraseIn(message);
+        // A released node adds its phrase to the tokens of a reply that it has forwarded.
+        boolean mayHavePhrase = !hasTokens || (this == GAVE_WAY && DOWNLOADING.isIn(message));
+        return mayHavePhrase ? phraseIn(message) : OptionalLong.empty();
     }
 
     /** Inserts some words between the tokens of a message and its text. */
