@@ -1,6 +1,7 @@
 package io.walrus.cli.backup;
 
 import static io.walrus.cli.output.EntryWriter.counted;
+import static io.walrus.cli.output.EntryWriter.countedInThousands;
 
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
@@ -471,7 +472,7 @@ record BackupManifest(
     String summary() {
         return "%s, %s, %s"
                 .formatted(
-                        counted(topics().size(), "topic"),
+                        countedInThousands(topics().size(), "topic"),
                         counted(entries()),
                         ByteSize.text(bytes()));
     }

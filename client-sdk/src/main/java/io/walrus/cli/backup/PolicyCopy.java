@@ -1,6 +1,6 @@
 package io.walrus.cli.backup;
 
-import static io.walrus.cli.output.EntryWriter.counted;
+import static io.walrus.cli.output.EntryWriter.countedInThousands;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.access.PolicyCalls;
@@ -109,7 +109,9 @@ final class PolicyCopy {
         return users + quotas == 0
                 ? ""
                 : " The cluster already had %s and %s of the snapshot, which were not changed."
-                        .formatted(counted(users, "user"), counted(quotas, "quota"));
+                        .formatted(
+                                countedInThousands(users, "user"),
+                                countedInThousands(quotas, "quota"));
     }
 
     /** No ACL applies to a token, whereas any ACL takes its resource from anonymous clients. */
@@ -134,7 +136,8 @@ final class PolicyCopy {
     static String describeSaved(Policy policy) {
         String saved =
                 "The snapshot has %s, %s."
-                        .formatted(counted(policy.users().size(), "user"), rulesOf(policy));
+                        .formatted(
+                                countedInThousands(policy.users().size(), "user"), rulesOf(policy));
         if (policy.users().isEmpty()) {
             return saved;
         }
@@ -165,7 +168,7 @@ final class PolicyCopy {
         } else if (!policy.users().isEmpty()) {
             sentences.add(
                     "Restored %s with the passwords from the time of the backup."
-                            .formatted(counted(policy.users().size(), "user")));
+                            .formatted(countedInThousands(policy.users().size(), "user")));
         }
         return sentences.toString();
     }
@@ -178,8 +181,8 @@ final class PolicyCopy {
     }
 
     private static String rulesOf(Policy policy) {
-        return counted(policy.acls().size(), "ACL")
+        return countedInThousands(policy.acls().size(), "ACL")
                 + " and "
-                + counted(policy.quotas().size(), "quota");
+                + countedInThousands(policy.quotas().size(), "quota");
     }
 }

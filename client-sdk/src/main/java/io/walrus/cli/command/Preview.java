@@ -1,6 +1,6 @@
 package io.walrus.cli.command;
 
-import static io.walrus.cli.output.EntryWriter.counted;
+import static io.walrus.cli.output.EntryWriter.countedInThousands;
 
 import io.vertx.core.Future;
 import io.walrus.cli.connection.ServerConnection;
@@ -183,7 +183,7 @@ public record Preview(
         return "%s%s with %,d entries, %s on each replica"
                 .formatted(
                         isComplete() ? "" : "at least ",
-                        counted(segments, "segment"),
+                        countedInThousands(segments, "segment"),
                         entries(),
                         ByteSize.text(report.counts().bytes()));
     }

@@ -59,8 +59,13 @@ public final class EntryWriter {
         return entries == 1 ? "1 entry" : "%,d entries".formatted(entries);
     }
 
-    /** Likewise, for a noun with a regular plural. */
+    /** Formats a count and a noun with a regular plural, in plain digits that a script can read. */
     public static String counted(long count, String noun) {
+        return count + " " + noun + (count == 1 ? "" : "s");
+    }
+
+    /** Likewise, with thousands separators. */
+    public static String countedInThousands(long count, String noun) {
         return "%,d %s%s".formatted(count, noun, count == 1 ? "" : "s");
     }
 }
