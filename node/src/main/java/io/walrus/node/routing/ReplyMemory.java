@@ -3,6 +3,7 @@ package io.walrus.node.routing;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.wire.EncodedEntries;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.NodeMemory.Use;
 import io.walrus.node.task.Reservation;
@@ -66,7 +67,7 @@ public final class ReplyMemory {
     /** Runs a request once there is memory for its reply, possibly with a lower byte limit. */
     void admit(RoutedRequest request, ReplySize size, Consumer<RoutedRequest> handler) {
         int asked = size.askedBy(request.command());
-        int capped = (int) Math.min(asked, budget.limitBytes() / 4);
+        int capped = (int) Math.min(asked, Fraction.ONE_REPLY.of(budget));
         if (asked == 0 || request.answer() instanceof Attempt) {
             handler.accept(request);
         } else if (request.isForwarded()) {
@@ -105,7 +106,7 @@ public final class ReplyMemory {
     }
 
     private static long bytesForFullReplies(MemoryBudget budget) {
-        return budget.limitBytes() / 2 - budget.usedBytes();
+        return Fraction.FULL_REPLIES.of(budget) - budget.usedBytes();
     }
 
     public static List<Buffer> entriesOf(Reply reply) {

@@ -44,6 +44,16 @@ public record MemoryPlan(long heapBytes, long budgetBytes) {
         LATER_FETCHES(1),
         /** Of the read-ahead: Kafka's fetch sessions. */
         FETCH_SESSIONS(2),
+        /** Of the replies: the total use up to which a reply is as large as its client asked. */
+        FULL_REPLIES(4),
+        /** Of the replies: one reply, unless a single entry is larger. */
+        ONE_REPLY(2),
+        /** Of the unparsed bytes: the connections that may read large blocks from their socket. */
+        LARGE_READS(2),
+        /**
+         * Of the unparsed bytes: the total use up to which a throttled connection keeps its own.
+         */
+        THROTTLED_REQUESTS(6),
         /** Of the replies, as direct memory: the pooled buffers of Kafka fetches. */
         FETCH_BUFFERS(4),
         /** Of the background share: one pass of compaction. */

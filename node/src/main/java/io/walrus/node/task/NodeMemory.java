@@ -137,7 +137,8 @@ public final class NodeMemory {
      */
     public boolean mayKeepWhileThrottled(long bytes) {
         MemoryBudget unparsed = budget(Use.UNPARSED);
-        return bytes <= THROTTLED_BYTES_MIN || unparsed.freeBytes() >= unparsed.limitBytes() / 4;
+        return bytes <= THROTTLED_BYTES_MIN
+                || unparsed.usedBytes() <= MemoryPlan.Fraction.THROTTLED_REQUESTS.of(unparsed);
     }
 
     RootOwner root() {

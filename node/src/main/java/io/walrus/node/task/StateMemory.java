@@ -42,7 +42,7 @@ public final class StateMemory {
         whenBelowLimit = listener;
     }
 
-    public long bytesMax() {
+    long bytesMax() {
         return bytesMax;
     }
 

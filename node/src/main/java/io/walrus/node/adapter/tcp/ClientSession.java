@@ -10,6 +10,7 @@ import io.walrus.node.peer.PeerOptions;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.task.LoopShare;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Reservation;
@@ -148,7 +149,8 @@ final class ClientSession {
         this.progressNanos = nowNanos;
         // A connection that waits for memory keeps its last read, so only a few get large ones.
         if (counts.open()
-                <= memory.budget(NodeMemory.Use.UNPARSED).limitBytes() / 4 / LARGE_READ_BYTES) {
+                <= Fraction.LARGE_READS.of(memory.budget(NodeMemory.Use.UNPARSED))
+                        / LARGE_READ_BYTES) {
             channel.allowReadsOf(LARGE_READ_BYTES);
         }
         dispatcher.startReadsWith(new LoopShare(System::nanoTime, this::runAfterReads));

@@ -12,6 +12,7 @@ import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.segment.read.TopicOffsets;
 import io.walrus.node.storage.read.RecordSink.Isolation;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Stages;
@@ -200,7 +201,7 @@ final class Fetch {
     }
 
     private long spareBytes() {
-        return budget.limitBytes() / 2 - budget.usedBytes();
+        return Fraction.FULL_REPLIES.of(budget) - budget.usedBytes();
     }
 
     private void read(int bytesMax) {

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the heap that the groups of one shard use. At the limit, new members and offsets are
- * refused, while existing members may continue up to twice the maximum. Only the coordinator's
- * thread may call, except for {@link #usedRatio}.
+ * refused, while existing members may continue up to twice the limit. Only the coordinator's thread
+ * may call, except for {@link #usedRatio}.
  */
 final class ShardMemory {
 
@@ -96,7 +96,7 @@ final class ShardMemory {
 
     Optional<String> admit(
             RequestContext context, String sender, String group, long bytes, boolean isNew) {
-        long limit = isNew ? share.limitBytes() : 2 * share.bytesMax();
+        long limit = isNew ? share.limitBytes() : 2 * share.limitBytes();
         long now = clockNanos.getAsLong();
         boolean isNear = !WithinShare.allows(usedBytes() + bytes, limit - usedBytes() - bytes);
         // Members that have left would otherwise add up until the limit seems to be near.
@@ -119,7 +119,9 @@ final class ShardMemory {
 
     private Optional<String> refusal(String user, long bytes, long limit) {
         long free =
-                Math.min(2 * share.bytesMax(), limit + excessOfAnother(user)) - usedBytes() - bytes;
+                Math.min(2 * share.limitBytes(), limit + excessOfAnother(user))
+                        - usedBytes()
+                        - bytes;
         return free < 0
                 ? Optional.of(whyFull())
                 : Shares.refusal(Limit.KAFKA_GROUP_MEMORY, user, heldBy(user) + bytes, free);
