@@ -66,7 +66,8 @@ public final class SetAsideCopies {
 
     /**
      * Below feature level 9, a lost segment is merely sealed as empty. Unlike a seal that has asked
-     * the replicas, that one records no size.
+     * the replicas, that one records no size. Such a segment must keep its number, even after they
+     * have returned, or they would delete the entries that they have set aside.
      */
     public static boolean isCountedAsEmpty(SegmentMetadata known) {
         return known.isSealedEmpty() && known.size().isEmpty();

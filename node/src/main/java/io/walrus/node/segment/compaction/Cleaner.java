@@ -12,6 +12,7 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.retention.FutureDates;
 import io.walrus.node.segment.retention.Readers;
 import io.walrus.node.segment.retention.RetentionPlan;
+import io.walrus.node.storage.SetAsideCopies;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Backoff;
 import io.walrus.node.task.ClusterClock;
@@ -392,7 +393,7 @@ public final class Cleaner extends JobRunner {
                 segment ->
                         !segment.isGivenUp()
                                 && segment.remote().isEmpty()
-                                && !OldSegments.mayHaveUncountedEntries(segment)
+                                && !SetAsideCopies.isCountedAsEmpty(segment)
                                 && (compacts || ready.containsAll(segment.holders(view))),
                 options.mergedBytesMax(),
                 compacts ? Optional.empty() : Optional.of(options.old()),

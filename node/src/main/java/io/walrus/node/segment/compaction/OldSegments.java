@@ -7,7 +7,6 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.compaction.CompactionPlan.Facts;
 import io.walrus.node.segment.retention.RetentionPlan;
-import io.walrus.node.storage.SetAsideCopies;
 import io.walrus.node.storage.write.SegmentLimits;
 import java.util.ArrayList;
 import java.util.List;
@@ -134,14 +133,6 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
                         .filter(run -> run.size() > 1)
                         .toList();
         return savesEnough(runs) ? runs : List.of();
-    }
-
-    /**
-     * A segment that was counted as empty without its replicas must keep its number, even after
-     * they have returned. They would otherwise delete the entries that they have set aside.
-     */
-    public static boolean mayHaveUncountedEntries(SegmentMetadata segment) {
-        return SetAsideCopies.isCountedAsEmpty(segment);
     }
 
     /**

@@ -12,6 +12,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.segment.retention.FutureDates;
+import io.walrus.node.storage.SetAsideCopies;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.ProducerHistory;
@@ -94,14 +95,19 @@ final class Folder extends JobRunner {
     /** Segments age, pauses end and nodes go down without any change of the metadata. */
     @Override
     protected CompletionStage<Long> takeTurn(String partition) {
-        return node.view()
-                .topic(partition)
-                .map(this::foldOrUnfold)
-                .orElse(DONE)
-                .thenApply(done -> Math.max(POLL_MILLIS_MIN, old.smallAgeMillis()));
+        long pollMillis = Math.max(POLL_MILLIS_MIN, old.smallAgeMillis());
+        TopicMetadata topic = node.view().topic(partition).orElse(null);
+        if (topic == null) {
+            return after(pollMillis);
+        }
+        Map<Long, Long> seenMillis = noteGenerations(topic);
+        return topic.compaction().filter(CompactionState::isRunning).isPresent()
+                ? postpone(pollMillis)
+                : foldOrUnfold(topic, seenMillis).thenApply(done -> pollMillis);
     }
 
-    private CompletionStage<Void> foldOrUnfold(TopicMetadata topic) {
+    /** Returns when each generation that may be an unfolded segment was first seen. */
+    private Map<Long, Long> noteGenerations(TopicMetadata topic) {
         Map<Long, Long> seenMillis =
                 partitions.computeIfAbsent(topic.name(), first -> new HashMap<>());
         Set<Long> generations =
@@ -111,9 +117,10 @@ final class Folder extends JobRunner {
                         .collect(Collectors.toSet());
         seenMillis.keySet().retainAll(generations);
         generations.forEach(one -> seenMillis.putIfAbsent(one, node.monotonicMillis()));
-        if (topic.compaction().filter(CompactionState::isRunning).isPresent()) {
-            return DONE;
-        }
+        return seenMillis;
+    }
+
+    private CompletionStage<Void> foldOrUnfold(TopicMetadata topic, Map<Long, Long> seenMillis) {
         List<SegmentMetadata> marked = withCopy(topic.segments(), RemoteCopy::awaitsUnfolding);
         if (!marked.isEmpty()) {
             return unfold(topic, marked.get(0));
@@ -156,7 +163,7 @@ final class Folder extends JobRunner {
     private static boolean isFoldable(TopicMetadata topic, SegmentMetadata segment) {
         return Fold.accepts(topic, segment)
                 && (segment.isSealedEmpty()
-                        ? !OldSegments.mayHaveUncountedEntries(segment)
+                        ? !SetAsideCopies.isCountedAsEmpty(segment)
                         : Fold.copyOf(topic, segment).aborted().size() <= Manifest.ABORTED_MAX);
     }
 

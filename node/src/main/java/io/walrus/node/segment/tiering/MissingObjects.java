@@ -7,13 +7,16 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.node.storage.packed.ObjectSalvage;
 import io.walrus.node.task.Backoff;
+import io.walrus.node.task.Failures;
 import io.walrus.node.task.JobRunner;
+import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the objects that are marked as missing again, and records those that are back or whose
@@ -72,9 +75,10 @@ final class MissingObjects extends JobRunner {
             return after(first == null ? NEVER : first.pause().remainingMillis());
         }
         SegmentMetadata row = first.row();
-        // An outage decides nothing, and health already reports it.
-        return check(new SegmentId(partition, row.number()), row)
-                .exceptionally(outage -> ObjectSalvage.UNREADABLE)
+        var id = new SegmentId(partition, row.number());
+        return check(id, row)
+                .whenComplete((damagedEnd, failure) -> report(id, failure))
+                .exceptionally(undecided -> ObjectSalvage.UNREADABLE)
                 .thenApply(
                         damagedEnd -> {
                             first.pause().failed();
@@ -84,6 +88,20 @@ final class MissingObjects extends JobRunner {
                                             row, first.featureLevel(), first.pause(), damagedEnd));
                             return 0L;
                         });
+    }
+
+    /** Health already reports an outage of the object store. */
+    private void report(SegmentId id, @Nullable Throwable failure) {
+        if (failure == null || Failures.causeOf(failure) instanceof IOException) {
+            outcomes.succeeded(id.toString(), id.topic());
+        } else {
+            outcomes.failed(id.toString(), id.topic(), () -> isStillMissing(id), failure);
+        }
+    }
+
+    private boolean isStillMissing(SegmentId id) {
+        return !isStopped()
+                && missingIn(id.topic()).stream().anyMatch(row -> row.number() == id.number());
     }
 
     /** A segment is due at once after a change, an upgrade, or a trim past its damage. */

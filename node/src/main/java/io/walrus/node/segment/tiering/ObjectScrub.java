@@ -139,7 +139,11 @@ public final class ObjectScrub {
         steps.request();
         return DONE.thenCompose(start -> node.store().onWorker(() -> pass.next(node.view())))
                 .thenCompose(next -> next.isPresent() ? visit(pass, next.get()) : finish(pass))
-                .exceptionallyCompose(failure -> backOff());
+                .exceptionallyCompose(
+                        failure -> {
+                            outcomes.failed(SUBJECT, "", this::isRunning, failure);
+                            return backOff();
+                        });
     }
 
     private CompletionStage<Void> visit(ObjectPass pass, Target target) {
