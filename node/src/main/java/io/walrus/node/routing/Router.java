@@ -182,6 +182,21 @@ public final class Router {
         return watched;
     }
 
+    /** Like {@link #call}, for one attempt that waits for no leader, and that health ignores. */
+    public <T> CompletionStage<T> callAtOnce(
+            PeerCall<T> remote, Route<?> route, Requester requester) {
+        var result = new CompletableFuture<T>();
+        attempt(
+                new RoutedRequest(
+                        remote.command(),
+                        false,
+                        clock.nanoTime(),
+                        requester,
+                        Answer.to(result, remote.codec())),
+                route);
+        return result;
+    }
+
     /** Returns a request that starts at this node, and may wait for a leader from now on. */
     public RoutedRequest request(
             Command.OnTopic command, Requester requester, Consumer<Reply> answer) {

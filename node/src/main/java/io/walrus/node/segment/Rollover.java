@@ -86,6 +86,7 @@ public final class Rollover implements MaintainedPart {
     private final Map<SegmentId, Integer> successors = new ConcurrentHashMap<>();
 
     private final Predicate<Leadership> isBlocking = this::isBlocking;
+    private final LeaderPins pins = new LeaderPins();
     private final RolloverQueue queue = new RolloverQueue(this::start);
 
     public Rollover(
@@ -103,6 +104,10 @@ public final class Rollover implements MaintainedPart {
         this.cursors = cursors;
         this.replicas = replicas;
         this.liveNodes = liveNodes;
+    }
+
+    public LeaderPins pins() {
+        return pins;
     }
 
     /** As {@link #start(StoredSegment)}, for the topic that has this name now. */
@@ -517,9 +522,19 @@ public final class Rollover implements MaintainedPart {
         }
         OptionalInt next =
                 mayStay
-                        ? LeaderRotation.atRollover(view, topic, live)
+                        ? atRollover(view, topic, live)
                         : LeaderRotation.successor(view, topic, live);
         return ReplicaPlacement.next(view, topic, next.orElse(self.nodeId()), live);
+    }
+
+    /**
+     * For a pinned partition, the rotation starts at this node, so it stays while it is live and
+     * has room.
+     */
+    private OptionalInt atRollover(ClusterMetadata view, TopicMetadata topic, Set<Integer> live) {
+        return pins.isPinned(topic)
+                ? LeaderRotation.next(view, self.nodeId() - 1, live)
+                : LeaderRotation.atRollover(view, topic, live);
     }
 
     /**

@@ -8,6 +8,7 @@ import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.routing.FailingRequests;
 import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.routing.wait.Watches;
+import io.walrus.node.segment.LeaderPins;
 import io.walrus.node.segment.read.TopicReads;
 import io.walrus.node.segment.retention.NodeSurvey;
 import io.walrus.node.storage.packed.DescriptionCache;
@@ -33,4 +34,5 @@ public record AdapterParts(
         FailingRequests failingRequests,
         ClusterClock clock,
         NodeSurvey survey,
-        Limits limits) {}
+        Limits limits,
+        LeaderPins leaderPins) {}

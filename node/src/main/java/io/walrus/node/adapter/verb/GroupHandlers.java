@@ -1,58 +1,46 @@
 package io.walrus.node.adapter.verb;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.GroupTopic;
-import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.group.Groups;
+import io.walrus.node.operation.plane.PeerCalls;
 import io.walrus.node.operation.routed.RoutedGroups;
+import io.walrus.node.operation.routed.RoutedQueues;
+import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.Call;
 import io.walrus.node.routing.ReplyCodecs;
-import io.walrus.node.routing.wait.Waiters;
-import io.walrus.node.routing.wait.Watches;
-import io.walrus.node.task.Limit;
-import io.walrus.node.task.Limits;
+import io.walrus.node.routing.RoutedRequest;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
-import java.util.Optional;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 
 /** Answers the verbs of work-queue groups. */
 public final class GroupHandlers implements VerbTable.Feature {
 
-    private final MetadataService metadata;
     private final Groups groups;
     private final RoutedGroups routed;
-    private final Waiters waiters;
-    private final Watches watches;
-    private final LongTakes waiting;
+    private final RoutedQueues queues;
+    private final RequestHandlers handlers;
+    private final LongSupplier clockNanos;
 
     public GroupHandlers(
-            MetadataService metadata,
             Groups groups,
             RoutedGroups routed,
-            Waiters waiters,
-            Watches watches,
+            RoutedQueues queues,
             RequestHandlers handlers,
             LongSupplier clockNanos) {
-        this.metadata = metadata;
         this.groups = groups;
         this.routed = routed;
-        this.waiters = waiters;
-        this.watches = watches;
-        LongTakes.Coordinator atOnce =
-                (take, request, answer) ->
-                        handlers.run(request.atOnce(take, answer, clockNanos.getAsLong()));
-        this.waiting = new LongTakes(atOnce, this::watchCoordinator, waiters, clockNanos);
-    }
-
-    /** Has the number of waiting workers watched. */
-    public GroupHandlers watchedBy(Limits limits) {
-        limits.watch(Limit.WAITING_TAKES, waiting::usedRatio);
-        return this;
+        this.queues = queues;
+        this.handlers = handlers;
+        this.clockNanos = clockNanos;
     }
 
     @Override
@@ -61,12 +49,12 @@ public final class GroupHandlers implements VerbTable.Feature {
                 GroupCommand.Take.class,
                 (topic, it, call) -> take(topic, it, it, call),
                 GroupCommand.Take::maxBytes,
-                GroupHandlers::limited);
+                PeerCalls::limited);
         verbs.reads(
                 GroupCommand.TakeRecords.class,
                 (topic, it, call) -> take(topic, it, it.take(), call),
                 it -> it.take().maxBytes(),
-                (it, bytes) -> new GroupCommand.TakeRecords(limited(it.take(), bytes)));
+                PeerCalls::limited);
         verbs.routed(GroupCommand.Acknowledge.class, this::settle);
         verbs.routed(GroupCommand.AcknowledgeInTransaction.class, this::settle);
         verbs.routed(GroupCommand.GiveBack.class, this::settle);
@@ -90,16 +78,29 @@ public final class GroupHandlers implements VerbTable.Feature {
     private void take(
             TopicMetadata topic, GroupCommand command, GroupCommand.Take take, Call<Reply> call) {
         if (take.waitMillis() > 0 && !call.isForwarded()) {
-            waiting.add(take, call.request());
+            GroupCommand once =
+                    command instanceof GroupCommand.TakeRecords
+                            ? new GroupCommand.TakeRecords(take.withoutWaiting())
+                            : take.withoutWaiting();
+            queues.waitInLine(
+                    topic,
+                    take.group(),
+                    call.as(PeerCalls.TAKEN),
+                    () -> attempt(once, call.request()));
         } else {
             ask(topic, command, call);
         }
     }
 
-    /** Wakes waiting TAKEs, since an ACK may unblock entries. */
+    private CompletionStage<List<Buffer>> attempt(GroupCommand take, RoutedRequest request) {
+        var entries = new CompletableFuture<List<Buffer>>();
+        handlers.run(
+                request.atOnce(take, Answer.to(entries, PeerCalls.TAKEN), clockNanos.getAsLong()));
+        return entries;
+    }
+
     private void settle(TopicMetadata topic, GroupCommand command, Call<Reply> call) {
-        String state = new GroupTopic(topic.id(), command.group()).name();
-        ask(topic, command, call.andThen(() -> waiters.signal(Waiters.Event.WORK, state)));
+        ask(topic, command, call.andThen(() -> queues.wakeWorkers(topic.id(), command.group())));
     }
 
     private void ask(TopicMetadata topic, GroupCommand command, Call<Reply> call) {
@@ -141,21 +142,5 @@ public final class GroupHandlers implements VerbTable.Feature {
         return own ->
                 GroupRequests.answer(
                         groups, own, topic, command, () -> !call.request().isAbandoned());
-    }
-
-    private boolean watchCoordinator(String state) {
-        Optional<TopicMetadata> known = metadata.view().topic(state);
-        known.ifPresent(topic -> watches.watchGroup(topic.lastSegment().leaderNode(), state));
-        return known.isPresent();
-    }
-
-    private static GroupCommand.Take limited(GroupCommand.Take take, int bytes) {
-        return new GroupCommand.Take(
-                take.topic(),
-                take.group(),
-                take.maxEntries(),
-                bytes,
-                take.holdMillis(),
-                take.waitMillis());
     }
 }

@@ -6,8 +6,8 @@ import io.walrus.node.operation.group.GroupCoordinator;
 import io.walrus.node.operation.group.GroupSettings;
 import io.walrus.node.operation.group.Groups;
 import io.walrus.node.operation.group.TakeOptions;
+import io.walrus.node.operation.plane.PeerCalls;
 import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -38,11 +38,11 @@ public final class GroupRequests {
         }
         if (command instanceof GroupCommand.GiveBack back) {
             return group.giveBack(back.receipts(), back.delayMillis())
-                    .thenApply(GroupRequests::late);
+                    .thenApply(PeerCalls.LATE::encode);
         }
         if (command instanceof GroupCommand.Extend extend) {
             return group.extend(extend.receipts(), extend.holdMillis())
-                    .thenApply(GroupRequests::late);
+                    .thenApply(PeerCalls.LATE::encode);
         }
         return change(group, command).thenApply(stored -> Reply.ok());
     }
@@ -73,12 +73,6 @@ public final class GroupRequests {
     }
 
     private static CompletionStage<Reply> taken(CompletionStage<List<Buffer>> entries) {
-        return entries.thenApply(all -> all.isEmpty() ? Reply.empty() : new Reply.Entries(all));
-    }
-
-    private static Reply late(List<Receipt> late) {
-        return late.isEmpty()
-                ? Reply.ok()
-                : new Reply.Entries(late.stream().map(Receipt::write).toList());
+        return entries.thenApply(PeerCalls.TAKEN::encode);
     }
 }

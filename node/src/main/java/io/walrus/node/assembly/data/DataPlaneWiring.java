@@ -55,6 +55,7 @@ import io.walrus.node.operation.routed.RoutedDataPlane;
 import io.walrus.node.operation.routed.RoutedGroups;
 import io.walrus.node.operation.routed.RoutedKafkaGroups;
 import io.walrus.node.operation.routed.RoutedOffsets;
+import io.walrus.node.operation.routed.RoutedQueues;
 import io.walrus.node.operation.routed.RoutedReads;
 import io.walrus.node.operation.routed.RoutedRemovals;
 import io.walrus.node.operation.routed.TrimLimits;
@@ -361,6 +362,11 @@ public final class DataPlaneWiring {
         var bounds = new CursorBounds(reads::endOf);
         var offsets = new RoutedOffsets(metadata, reads, counter);
         var trims = new TrimLimits(metadata, dataPlane, transactions, partitionTransactions);
+        var routedGroups = new RoutedGroups(metadata, changes, groups, bounds, router.lookup());
+        var queues =
+                new RoutedQueues(
+                        router, metadata, routedGroups, groups, waiters, watches, clockNanos);
+        limits.watch(Limit.WAITING_TAKES, queues::usedRatio);
         this.operations =
                 new RoutedDataPlane.Operations(
                         new RoutedReads(metadata, reads, transactions, dataPlane),
@@ -370,7 +376,8 @@ public final class DataPlaneWiring {
                         new NamedCursors(metadata, bounds, delegations),
                         sizes,
                         new RoutedRemovals(router, metadata, changes, retention, offsets, trims),
-                        new RoutedGroups(metadata, changes, groups, bounds, router.lookup()),
+                        routedGroups,
+                        queues,
                         new RoutedKafkaGroups(
                                 metadata,
                                 committedOffsets,
@@ -393,15 +400,7 @@ public final class DataPlaneWiring {
                 new OffsetHandlers(offsets),
                 new SharedCursorHandlers(cursors, new CursorSkip(metadata, cursors, reads, bounds)),
                 new NamedCursorHandlers(named, delegations),
-                new GroupHandlers(
-                                metadata,
-                                groups,
-                                operations.groups(),
-                                waiters,
-                                watches,
-                                handlers,
-                                clockNanos)
-                        .watchedBy(limits),
+                new GroupHandlers(groups, routedGroups, queues, handlers, clockNanos),
                 new CommitHandlers(operations.kafka()),
                 new TransactionHandlers(
                         transactions,
@@ -502,7 +501,8 @@ public final class DataPlaneWiring {
                         router.failing(),
                         store.clock(),
                         survey,
-                        limits);
+                        limits,
+                        rollover.pins());
         this.observed =
                 new ObservedParts(
                         stalls,

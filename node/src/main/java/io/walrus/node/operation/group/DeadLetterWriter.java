@@ -24,7 +24,7 @@ import java.util.function.LongSupplier;
  * Moves entries that were delivered often enough to the topic of dead letters, and then out of the
  * group. A coordinator that dies in between leaves them to the next one, which writes them again.
  *
- * <p>One batch is in memory at a time. The lock guards the queue and {@link #batchDone}.
+ * <p>One batch is in memory at a time. The lock guards the queue and the futures of the batches.
  */
 final class DeadLetterWriter {
 
@@ -53,6 +53,7 @@ final class DeadLetterWriter {
     private final Deque<Exhausted> waiting = new ArrayDeque<>();
     private final SerialTask writing = new SerialTask(this::writeNext);
     private CompletableFuture<Void> batchDone = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> followingBatchDone = new CompletableFuture<>();
 
     /**
      * @param batches limits the batches of all groups of the node
@@ -121,9 +122,14 @@ final class DeadLetterWriter {
         return batchDone;
     }
 
+    /** Like {@link #batchDone}, but also waits for a batch that has yet to start. */
+    synchronized CompletableFuture<Void> nextBatchDone() {
+        return batchDone.isDone() && !waiting.isEmpty() ? followingBatchDone : batchDone;
+    }
+
     private CompletionStage<?> writeNext() {
         var batch = new ArrayList<Exhausted>();
-        var done = new CompletableFuture<Void>();
+        CompletableFuture<Void> done;
         synchronized (this) {
             if (waiting.isEmpty()) {
                 return CompletableFuture.completedStage(null);
@@ -131,7 +137,9 @@ final class DeadLetterWriter {
             while (batch.size() < EntrySource.ENTRIES_MAX && !waiting.isEmpty()) {
                 batch.add(waiting.remove());
             }
+            done = followingBatchDone;
             batchDone = done;
+            followingBatchDone = new CompletableFuture<>();
         }
         writing.request();
         return batches.run(() -> write(batch))

@@ -45,6 +45,7 @@ public final class GroupCoordinator implements Coordinator {
     private final DeadLetterWriter letters;
     private final TakeQueue takes;
     private final Redrive redrive;
+    private final Rejections rejections;
     private final WorkSignal work;
     private final GroupTransactions transactions;
 
@@ -84,6 +85,7 @@ public final class GroupCoordinator implements Coordinator {
                         memory.letterBatches(),
                         clock::millis);
         this.takes = new TakeQueue(store, reader, missed, ahead, letters, clock);
+        this.rejections = new Rejections(store, letters, clock);
         this.redrive = new Redrive(group, store, deadLetters, memory.redriveReads(), clock::millis);
     }
 
@@ -208,6 +210,9 @@ public final class GroupCoordinator implements Coordinator {
 
     /** Likewise. What was delivered often enough becomes a dead letter at once. */
     public CompletionStage<List<Receipt>> giveBack(List<Receipt> receipts, int delayMillis) {
+        if (Rejections.isRejection(receipts)) {
+            return rejections.reject(receipts);
+        }
         long due = clock.millis() + delayMillis;
         var late = new ArrayList<Receipt>();
         var exhausted = new HashMap<Long, String>();

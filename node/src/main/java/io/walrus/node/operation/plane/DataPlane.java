@@ -125,6 +125,8 @@ public interface DataPlane {
     /** Deletes a topic with all its partitions, given its partition 0. */
     CompletionStage<Void> delete(StoredTopic topic);
 
+    WorkQueues queues();
+
     /** Returns the names of a partition's groups, including those that it inherits. */
     CompletionStage<List<String>> groups(StoredTopic partition);
 

@@ -6,6 +6,7 @@ import io.walrus.client.OffsetRange;
 import io.walrus.internal.OffsetsChange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
+import io.walrus.node.operation.group.GroupSettings;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.node.routing.IndexedTimestamp;
 import io.walrus.node.routing.PeerCall;
@@ -18,6 +19,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.PlacedRead;
+import io.walrus.protocol.Receipt;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TimestampCommand;
@@ -52,7 +54,32 @@ public final class PeerCalls {
             new ReplyCodec<>(
                     hasEntry -> hasEntry ? Reply.ok() : Reply.empty(), Reply.Ok.class::isInstance);
 
+    /** TAKE and TAKER: the entries after their receipts. */
+    public static final ReplyCodec<List<Buffer>> TAKEN =
+            new ReplyCodec<>(
+                    entries -> entries.isEmpty() ? Reply.empty() : new Reply.Entries(entries),
+                    PeerCalls::entriesIn);
+
+    /** GIVEBACK and EXTEND: the receipts of the entries that the worker no longer held. */
+    public static final ReplyCodec<List<Receipt>> LATE =
+            new ReplyCodec<>(
+                    late ->
+                            late.isEmpty()
+                                    ? Reply.ok()
+                                    : new Reply.Entries(late.stream().map(Receipt::write).toList()),
+                    reply -> entriesIn(reply).stream().map(Receipt::of).toList());
+
+    public static final ReplySize TAKE_SIZE =
+            ReplySize.of(
+                    GroupCommand.TakeRecords.class,
+                    records -> records.take().maxBytes(),
+                    PeerCalls::limited);
+
     private PeerCalls() {}
+
+    private static List<Buffer> entriesIn(Reply reply) {
+        return reply instanceof Reply.Entries some ? some.entries() : List.of();
+    }
 
     /** A read that was dropped returns an empty page. */
     public static PeerCall<RecordPage.Placed> read(
@@ -150,6 +177,84 @@ public final class PeerCalls {
 
     public static PeerCall<GroupReport> group(String topic, String group) {
         return new PeerCall<>(new GroupCommand.State(topic, group), ReplyCodecs.GROUP);
+    }
+
+    public static PeerCall<Void> configureGroup(
+            String topic, String group, GroupSettings settings, CursorPosition start) {
+        return new PeerCall<>(
+                new GroupCommand.Set(
+                        topic,
+                        group,
+                        start.segment(),
+                        start.offset(),
+                        settings.maxDeliveries(),
+                        settings.deadLetters()),
+                ReplyCodecs.DONE);
+    }
+
+    public static PeerCall<Void> moveGroup(String topic, String group, CursorPosition to) {
+        return new PeerCall<>(
+                new GroupCommand.Move(topic, group, to.segment(), to.offset()), ReplyCodecs.DONE);
+    }
+
+    public static PeerCall<Void> deleteGroup(String topic, String group) {
+        return new PeerCall<>(new GroupCommand.Delete(topic, group), ReplyCodecs.DONE);
+    }
+
+    public static PeerCall<List<Buffer>> take(
+            WorkQueue queue, int entriesMax, int bytesMax, int holdMillis, int waitMillis) {
+        var take =
+                new GroupCommand.Take(
+                        queue.partition().name(),
+                        queue.group(),
+                        entriesMax,
+                        bytesMax,
+                        holdMillis,
+                        waitMillis);
+        return to(queue, new GroupCommand.TakeRecords(take), TAKEN);
+    }
+
+    public static GroupCommand.Take limited(GroupCommand.Take take, int bytes) {
+        return new GroupCommand.Take(
+                take.topic(),
+                take.group(),
+                take.maxEntries(),
+                bytes,
+                take.holdMillis(),
+                take.waitMillis());
+    }
+
+    public static GroupCommand.TakeRecords limited(GroupCommand.TakeRecords records, int bytes) {
+        return new GroupCommand.TakeRecords(limited(records.take(), bytes));
+    }
+
+    public static PeerCall<Void> acknowledge(WorkQueue queue, List<Receipt> receipts) {
+        return to(
+                queue,
+                new GroupCommand.Acknowledge(queue.partition().name(), queue.group(), receipts),
+                ReplyCodecs.DONE);
+    }
+
+    public static PeerCall<List<Receipt>> giveBack(
+            WorkQueue queue, List<Receipt> receipts, int delayMillis) {
+        return to(
+                queue,
+                new GroupCommand.GiveBack(
+                        queue.partition().name(), queue.group(), delayMillis, receipts),
+                LATE);
+    }
+
+    public static PeerCall<List<Receipt>> extend(
+            WorkQueue queue, List<Receipt> receipts, int holdMillis) {
+        return to(
+                queue,
+                new GroupCommand.Extend(
+                        queue.partition().name(), queue.group(), holdMillis, receipts),
+                LATE);
+    }
+
+    private static <T> PeerCall<T> to(WorkQueue queue, GroupCommand command, ReplyCodec<T> codec) {
+        return new PeerCall<>(command, codec).pinned(queue.partition(), queue.id());
     }
 
     public static PeerCall<Map<String, Long>> commits(String topic) {

@@ -14,6 +14,7 @@ import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.operation.plane.KafkaGroupList;
 import io.walrus.node.operation.plane.KafkaGroupStatus;
 import io.walrus.node.operation.plane.PeerCalls;
+import io.walrus.node.operation.plane.WorkQueues;
 import io.walrus.node.operation.topic.NewTopic;
 import io.walrus.node.operation.topic.TopicChanges;
 import io.walrus.node.routing.AppendListener;
@@ -60,6 +61,7 @@ public final class RoutedDataPlane implements DataPlane {
             TopicSizes sizes,
             RoutedRemovals removals,
             RoutedGroups groups,
+            RoutedQueues queues,
             RoutedKafkaGroups kafka) {}
 
     private final Router router;
@@ -240,6 +242,11 @@ public final class RoutedDataPlane implements DataPlane {
     @Override
     public CompletionStage<Void> delete(StoredTopic topic) {
         return router.call(topic, PeerCalls.delete(topic.name()), local().removals::delete);
+    }
+
+    @Override
+    public WorkQueues queues() {
+        return local().queues;
     }
 
     @Override

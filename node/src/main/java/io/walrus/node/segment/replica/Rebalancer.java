@@ -244,7 +244,12 @@ public final class Rebalancer implements MaintainedPart {
 
     private List<Handover> withinTopics(ClusterLoad.Sums sums, Set<Integer> live) {
         List<Object> state =
-                List.of(sums.leadersHash(), live, sums.view().traits(), initial.settledVersion());
+                List.of(
+                        sums.leadersHash(),
+                        live,
+                        sums.view().traits(),
+                        initial.settledVersion(),
+                        rollover.pins().version());
         List<Handover> handovers =
                 sums.leadersHash() == 0 || state.equals(fruitlessForTopics)
                         ? List.of()
@@ -266,7 +271,8 @@ public final class Rebalancer implements MaintainedPart {
                         sums.led(),
                         live,
                         sums.view().traits(),
-                        initial.settledVersion());
+                        initial.settledVersion(),
+                        rollover.pins().version());
         if (successors.isEmpty() && (sums.misplaced() == 0 || state.equals(fruitlessForLeaders))) {
             pendingLeaders = 0;
             return List.of();
@@ -284,7 +290,11 @@ public final class Rebalancer implements MaintainedPart {
 
     private LeaderBalance leaderBalance(ClusterLoad.Sums sums, Set<Integer> live) {
         return new LeaderBalance(
-                sums.view(), self, live, store.writers()::wasOpened, initial::protects);
+                sums.view(),
+                self,
+                live,
+                store.writers()::wasOpened,
+                partition -> initial.protects(partition) || rollover.pins().isPinned(partition));
     }
 
     private CompletionStage<?> handOver(List<Handover> handovers) {

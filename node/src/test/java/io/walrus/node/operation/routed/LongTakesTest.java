@@ -1,21 +1,21 @@
-package io.walrus.node.adapter.verb;
+package io.walrus.node.operation.routed;
 
 import static io.walrus.node.task.PartTickers.tickerOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.GroupTopic;
-import io.walrus.node.routing.RoutedRequest;
+import io.walrus.node.operation.plane.PeerCalls;
+import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.routing.wait.Waiters.Event;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -34,16 +34,8 @@ class LongTakesTest {
     private Reply answer = Reply.empty();
     private int questions;
     private boolean isConnected = true;
-    private LongTakes.Coordinator coordinator = (take, request, reply) -> reply.accept(answer);
-    private final LongTakes takes =
-            new LongTakes(
-                    (take, request, reply) -> {
-                        questions++;
-                        coordinator.ask(take, request, reply);
-                    },
-                    watched::add,
-                    waiters,
-                    scheduler::nanoTime);
+    private Consumer<Consumer<Reply>> coordinator = reply -> reply.accept(answer);
+    private final LongTakes takes = new LongTakes(watched::add, waiters, scheduler::nanoTime);
 
     LongTakesTest() {
         tickerOf(waiters).start(scheduler, 100);
@@ -80,7 +72,7 @@ class LongTakesTest {
     @Test
     void entryThatComesDuringAQuestionIsAskedForWithoutATick() {
         var open = new ArrayDeque<Consumer<Reply>>();
-        coordinator = (take, request, reply) -> open.add(reply);
+        coordinator = open::add;
         take("billing", 1_000);
         open.remove().accept(Reply.empty());
         waiters.signal(Event.ENTRIES, "orders");
@@ -97,7 +89,7 @@ class LongTakesTest {
     void workerWhoseTimeIsUpDuringItsQuestionGetsThatReply() {
         take("billing", 1_000);
         var open = new ArrayDeque<Consumer<Reply>>();
-        coordinator = (take, request, reply) -> open.add(reply);
+        coordinator = open::add;
         waiters.signal(Event.ENTRIES, "orders");
         scheduler.advance(2_000);
         assertThat(replies).isEmpty();
@@ -135,17 +127,8 @@ class LongTakesTest {
     @Test
     void workerOfADeletedGroupDoesNotHoldUpThoseOfTheNewOne() {
         Reply deleted = new Reply.Err(ErrorCode.NO_GROUP, "deleted");
-        coordinator =
-                (take, request, reply) ->
-                        reply.accept(
-                                answer.equals(ENTRIES) && request.pin().groupId() == 2
-                                        ? deleted
-                                        : answer);
-        var take = new GroupCommand.Take("orders", "billing", 1, 1, 1, 1_000);
-        for (long groupId = 2; groupId <= 3; groupId++) {
-            var pinned = new PinnedCommand(1, groupId, take);
-            takes.add(take, new RoutedRequest(pinned, false, 0, () -> true, replies::add));
-        }
+        take("billing", 1_000, reply -> reply.accept(answer.equals(ENTRIES) ? deleted : answer));
+        take("billing", 1_000);
         answer = ENTRIES;
 
         waiters.signal(Event.ENTRIES, "orders");
@@ -202,8 +185,42 @@ class LongTakesTest {
         assertThat(replies).hasSize(3).containsOnly(Reply.empty());
     }
 
-    private void take(String group, int waitMillis) {
-        var take = new GroupCommand.Take("orders", group, 1, 1, 1, waitMillis);
-        takes.add(take, new RoutedRequest(take, false, 0, () -> isConnected, replies::add));
+    @Test
+    void endedWorkerLeavesAtOnceUnlessItIsAsking() {
+        LongTakes.Worker asking = take("billing", 1_000);
+        LongTakes.Worker waiting = take("billing", 1_000);
+        var open = new ArrayDeque<Consumer<Reply>>();
+        coordinator = open::add;
+        waiters.signal(Event.ENTRIES, "orders");
+
+        asking.end();
+        waiting.end();
+        assertThat(replies).containsExactly(Reply.empty());
+
+        open.remove().accept(ENTRIES);
+        assertThat(replies).containsExactly(Reply.empty(), ENTRIES);
+        assertThat(takes.usedRatio()).isZero();
+    }
+
+    private LongTakes.Worker take(String group, int waitMillis) {
+        return take(group, waitMillis, reply -> coordinator.accept(reply));
+    }
+
+    private LongTakes.Worker take(String group, int waitMillis, Consumer<Consumer<Reply>> asked) {
+        LongTakes.Worker worker =
+                takes.newWorker(
+                        "orders",
+                        new GroupTopic(0, group).name(),
+                        waitMillis,
+                        () -> isConnected,
+                        () -> {
+                            questions++;
+                            var entries = new CompletableFuture<List<Buffer>>();
+                            asked.accept(Answer.to(entries, PeerCalls.TAKEN));
+                            return entries;
+                        });
+        Answer.of(replies::add).completeWith(PeerCalls.TAKEN, worker.result());
+        worker.start();
+        return worker;
     }
 }

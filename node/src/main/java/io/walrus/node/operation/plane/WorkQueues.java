@@ -1,0 +1,68 @@
+package io.walrus.node.operation.plane;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.node.operation.group.GroupSettings;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Requester;
+import io.walrus.protocol.Receipt;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * The part of the {@link DataPlane} that works on groups, under the same contract. A change
+ * completes once the group's coordinator has stored it.
+ */
+public interface WorkQueues {
+    /** Creates a group at a place, or changes the settings of an existing one. */
+    CompletionStage<Void> configure(
+            StoredTopic partition,
+            String group,
+            GroupSettings settings,
+            CursorPosition start,
+            String user);
+
+    /** Makes a group continue at a place, and forgets its unfinished entries. */
+    CompletionStage<Void> move(StoredTopic partition, String group, CursorPosition to);
+
+    CompletionStage<Void> delete(StoredTopic partition, String group);
+
+    /**
+     * Takes stored records, each after its {@link Receipt}. It waits neither for entries nor for a
+     * leader.
+     */
+    CompletionStage<List<Buffer>> take(
+            WorkQueue queue, int entriesMax, int bytesMax, int holdMillis, Requester requester);
+
+    /**
+     * Waits in line with the group's other workers, and repeats an attempt whenever there may be an
+     * entry for it.
+     *
+     * @param attempt calls {@link #take}. Attempts never overlap, and the result waits for the last
+     *     one
+     * @param ended ends the waiting early
+     * @return the first entries that an attempt has returned, or none
+     */
+    CompletionStage<List<Buffer>> await(
+            WorkQueue queue,
+            int millisMax,
+            Requester requester,
+            Supplier<CompletionStage<List<Buffer>>> attempt,
+            CompletionStage<?> ended);
+
+    /** Finishes entries, even if their hold has expired. */
+    CompletionStage<Void> acknowledge(WorkQueue queue, List<Receipt> receipts);
+
+    /**
+     * Releases entries for redelivery, and returns the receipts of those that were no longer held.
+     */
+    CompletionStage<List<Receipt>> giveBack(
+            WorkQueue queue, List<Receipt> receipts, int delayMillis);
+
+    /** Like {@link #giveBack}, but the entries become dead letters. */
+    CompletionStage<List<Receipt>> reject(WorkQueue queue, List<Receipt> receipts);
+
+    /** Like {@link #giveBack}, but holds the entries for this long from now. */
+    CompletionStage<List<Receipt>> extend(WorkQueue queue, List<Receipt> receipts, int holdMillis);
+}
