@@ -101,7 +101,8 @@ final class ConditionSimulationTest {
                 });
     }
 
-    private static void simulate(long seed, Consumer<Clients> steps) {
+    /** Runs some steps on a random cluster that loses no writes, and that has the topic. */
+    static void simulate(long seed, Consumer<Clients> steps) {
         var time = new Timeline(seed, Seeds.trace());
         ProductionLog.diverted(
                 () -> {

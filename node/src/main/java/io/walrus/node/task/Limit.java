@@ -35,6 +35,9 @@ public enum Limit {
     LATE_ACKS(
             "the dead letters of one group that were acknowledged late",
             "run 'walrus group redrive', and use a longer hold time"),
+    SHARE_SESSION_MEMORY(
+            "the memory for the records that share consumers hold",
+            "lower their max.poll.records, or give the node a larger heap"),
     KAFKA_GROUP_MEMBERS(
             "the members of one Kafka group", "stop idle consumers, or split the group"),
     KAFKA_GROUP_CONFIGS(

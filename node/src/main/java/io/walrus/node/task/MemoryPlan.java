@@ -44,6 +44,10 @@ public record MemoryPlan(long heapBytes, long budgetBytes) {
         LATER_FETCHES(1),
         /** Of the read-ahead: Kafka's fetch sessions. */
         FETCH_SESSIONS(2),
+        /**
+         * Of the read-ahead: Kafka's share sessions, with a receipt for each record that they hold.
+         */
+        SHARE_SESSIONS(4),
         /** Of the replies: the total use up to which a reply is as large as its client asked. */
         FULL_REPLIES(4),
         /** Of the replies: one reply, unless a single entry is larger. */

@@ -37,7 +37,7 @@ final class Frame {
     }
 
     boolean isFetch() {
-        return bytes.getShort(0) == ApiKeys.FETCH.id;
+        return bytes.getShort(0) == ApiKeys.FETCH.id || bytes.getShort(0) == ApiKeys.SHARE_FETCH.id;
     }
 
     boolean isProduce() {

@@ -15,10 +15,14 @@ import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
@@ -63,6 +67,8 @@ final class KafkaAudit {
                     Map.entry(ApiKeys.DELETE_GROUPS, KafkaAudit::deleteGroups),
                     Map.entry(ApiKeys.LEAVE_GROUP, KafkaAudit::leaveGroup),
                     Map.entry(ApiKeys.INIT_PRODUCER_ID, KafkaAudit::initProducerId),
+                    Map.entry(ApiKeys.ALTER_SHARE_GROUP_OFFSETS, KafkaAudit::alterShareOffsets),
+                    Map.entry(ApiKeys.DELETE_SHARE_GROUP_OFFSETS, KafkaAudit::deleteShareOffsets),
                     Map.entry(ApiKeys.OFFSET_DELETE, KafkaAudit::offsetDelete),
                     Map.entry(ApiKeys.OFFSET_COMMIT, KafkaAudit::offsetCommit));
 
@@ -286,6 +292,33 @@ final class KafkaAudit {
                         GROUP_AND_PARTITION.formatted(group, topic.name(), one.partitionIndex()),
                         one.errorCode());
             }
+        }
+    }
+
+    private static void alterShareOffsets(KafkaRequest request, ApiMessage reply, Events events) {
+        String group = request.data(AlterShareGroupOffsetsRequestData.class).groupId();
+        var altered = (AlterShareGroupOffsetsResponseData) reply;
+        if (altered.errorCode() != 0) {
+            events.add(group, altered.errorCode());
+        }
+        for (var topic : altered.responses()) {
+            for (var one : topic.partitions()) {
+                events.add(
+                        GROUP_AND_PARTITION.formatted(
+                                group, topic.topicName(), one.partitionIndex()),
+                        one.errorCode());
+            }
+        }
+    }
+
+    private static void deleteShareOffsets(KafkaRequest request, ApiMessage reply, Events events) {
+        String group = request.data(DeleteShareGroupOffsetsRequestData.class).groupId();
+        var deleted = (DeleteShareGroupOffsetsResponseData) reply;
+        if (deleted.errorCode() != 0) {
+            events.add(group, deleted.errorCode());
+        }
+        for (var topic : deleted.responses()) {
+            events.add("%.255s %.255s".formatted(group, topic.topicName()), topic.errorCode());
         }
     }
 

@@ -11,11 +11,15 @@ import io.walrus.node.task.Scheduler;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.requests.ShareFetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,10 +128,17 @@ final class KafkaThrottle implements RequestRunner.Interceptor {
     @Override
     public void onRequest(KafkaRequest request) {
         if (request.body().data() instanceof FetchRequestData fetch && consumed.isLimited()) {
-            int bytesMax = isFetchEmpty ? KafkaRequest.NO_RECORDS : consumed.readBytesMax();
+            int bytesMax = fetchBytesMax();
             fetch.setMaxBytes(Math.min(fetch.maxBytes(), bytesMax));
             fetch.setMinBytes(Math.min(fetch.minBytes(), Math.max(0, bytesMax)));
+        } else if (request.body().data() instanceof ShareFetchRequestData fetch
+                && consumed.isLimited()) {
+            fetch.setMaxBytes(Math.min(fetch.maxBytes(), fetchBytesMax()));
         }
+    }
+
+    private int fetchBytesMax() {
+        return isFetchEmpty ? KafkaRequest.NO_RECORDS : consumed.readBytesMax();
     }
 
     @Override
@@ -141,15 +152,26 @@ final class KafkaThrottle implements RequestRunner.Interceptor {
                             produce.throttleTimeMs(),
                             pauseMillis(produced, PRODUCE_HOLD_MILLIS_MAX)));
         } else if (reply instanceof FetchResponseData fetch && consumed.isLimited()) {
-            if (!isFetchEmpty) {
-                consumed.settle(
-                        fetch.responses().stream()
-                                .flatMap(topic -> topic.partitions().stream())
-                                .mapToLong(FetchResponse::recordsSize)
-                                .sum());
-            }
-            fetch.setThrottleTimeMs(pauseMillis(consumed, Long.MAX_VALUE));
+            fetch.setThrottleTimeMs(
+                    settleFetch(
+                            fetch.responses().stream()
+                                    .flatMap(topic -> topic.partitions().stream())
+                                    .mapToLong(FetchResponse::recordsSize)));
+        } else if (reply instanceof ShareFetchResponseData fetch && consumed.isLimited()) {
+            fetch.setThrottleTimeMs(
+                    settleFetch(
+                            fetch.responses().stream()
+                                    .flatMap(topic -> topic.partitions().stream())
+                                    .mapToLong(ShareFetchResponse::recordsSize)));
         }
+    }
+
+    /** Charges the records of a reply, and returns the pause that it asks for. */
+    private int settleFetch(LongStream recordBytes) {
+        if (!isFetchEmpty) {
+            consumed.settle(recordBytes.sum());
+        }
+        return pauseMillis(consumed, Long.MAX_VALUE);
     }
 
     private static int pauseMillis(QuotaAccount account, long holdMillisMax) {

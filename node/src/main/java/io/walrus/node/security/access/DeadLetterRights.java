@@ -38,8 +38,12 @@ public final class DeadLetterRights {
                 stateOf(view, source, name).or(() -> stateOf(view, partition.storedName(), name));
     }
 
+    public static String defaultOf(String topic, String name) {
+        return Partition.of(topic).topic() + "." + name + SUFFIX;
+    }
+
     static boolean isDefault(String topic, String name, String letters) {
-        return letters.equals(Partition.of(topic).topic() + "." + name + SUFFIX);
+        return letters.equals(defaultOf(topic, name));
     }
 
     /** Returns why the group with this name may not use a dead-letter topic after all. */

@@ -21,6 +21,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -95,6 +96,19 @@ public final class KafkaCluster implements BeforeAllCallback, AfterEachCallback,
                         new StringDeserializer(),
                         new StringDeserializer());
         closers.push(() -> consumer.close(CloseOptions.timeout(Duration.ZERO)));
+        return consumer;
+    }
+
+    /** Returns a consumer that has subscribed to a topic. */
+    public KafkaShareConsumer<String, String> shareConsumer(
+            String group, String topic, Object... settings) {
+        var consumer =
+                new KafkaShareConsumer<>(
+                        config(Map.of("group.id", group, "fetch.max.wait.ms", 100), settings),
+                        new StringDeserializer(),
+                        new StringDeserializer());
+        closers.push(() -> consumer.close(Duration.ofSeconds(5)));
+        consumer.subscribe(List.of(topic));
         return consumer;
     }
 

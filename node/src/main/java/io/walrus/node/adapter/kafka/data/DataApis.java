@@ -10,16 +10,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/**
- * The APIs that write and read records, for one node.
- *
- * <p>A {@code KafkaShareConsumer} logs "The cluster does not support the share group protocol" at
- * once, and throws that error when its current {@code poll} times out.
- */
+/** The APIs that write and read records, for one node. */
 public final class DataApis {
 
     private final KafkaServices services;
     private final FetchSessions sessions;
+    private final ShareSessions shares;
     private final OffsetQueries offsets;
     private final Pipelines pipelines;
 
@@ -29,6 +25,7 @@ public final class DataApis {
     public DataApis(KafkaServices services) {
         this.services = services;
         this.sessions = new FetchSessions(services);
+        this.shares = new ShareSessions(services);
         this.pipelines = new Pipelines(services);
         this.offsets = new OffsetQueries(services);
     }
@@ -38,6 +35,8 @@ public final class DataApis {
         return List.of(
                 new KafkaApi(ApiKeys.PRODUCE, 0, 12, this::produce),
                 new KafkaApi(ApiKeys.FETCH, 4, 17, sessions::fetch),
+                new KafkaApi(ApiKeys.SHARE_FETCH, 1, 2, shares::fetch),
+                KafkaApi.of(ApiKeys.SHARE_ACKNOWLEDGE, 1, 2, shares::acknowledge),
                 KafkaApi.of(ApiKeys.LIST_OFFSETS, 1, 11, offsets::listOffsets),
                 KafkaApi.of(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, offsets::epochEnds),
                 KafkaApi.query(

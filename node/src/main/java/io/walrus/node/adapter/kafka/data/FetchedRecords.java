@@ -2,16 +2,23 @@ package io.walrus.node.adapter.kafka.data;
 
 import static io.walrus.internal.KafkaRecordWriter.BATCH_HEADER_BYTES;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.BatchCodec;
 import io.walrus.internal.KafkaRecordWriter;
 import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
+import io.walrus.node.adapter.kafka.api.Brokers;
 import io.walrus.node.storage.engine.BatchVisitor.Choice;
 import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.storage.read.RecordSink.Isolation;
 import io.walrus.node.task.DirectBuffers;
+import io.walrus.protocol.StoredRecord;
 import java.nio.ByteBuffer;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.function.LongToIntFunction;
 import org.apache.kafka.common.record.TimestampType;
@@ -104,6 +111,35 @@ final class FetchedRecords implements RecordSink {
         this.fetchOffset = fetchOffset;
         nextOffset = fetchOffset;
         recordsEnd = fetchOffset;
+    }
+
+    /**
+     * Encodes {@link StoredRecord}s, of which there must be some, in the order of their offsets.
+     */
+    static MemoryRecords of(TopicMetadata partition, NavigableMap<Long, Buffer> byOffset) {
+        var records =
+                new FetchedRecords(new DirectBuffers(0), byOffset.firstKey(), Isolation.COMMITTED);
+        // At worst, each record has its own batch, and its headers' lengths take twice the bytes.
+        long bytesMax =
+                byOffset.values().stream()
+                        .mapToLong(one -> 2L * (one.length() + BATCH_HEADER_BYTES))
+                        .sum();
+        records.limit(
+                (int) Math.min(Integer.MAX_VALUE, bytesMax),
+                Long.MAX_VALUE,
+                byOffset.lastKey() + 1);
+        records.useAppendTime(TopicSettings.usesAppendTime(partition.settings()));
+        records.startBatch(0, Brokers.leaderEpoch(partition));
+        byOffset.forEach(
+                (offset, stored) -> {
+                    records.writer.load(
+                            Payloads.viewOf(stored, 0).slice(), StoredRecord.PREFIX_BYTES, true);
+                    if (!records.addLoaded(offset, stored.getLong(0))) {
+                        throw new IllegalStateException(
+                                "the record at offset " + offset + " did not fit its batch");
+                    }
+                });
+        return records.build();
     }
 
     /**
@@ -449,8 +485,12 @@ final class FetchedRecords implements RecordSink {
         if (topicOffset >= endOffset) {
             return false;
         }
-        skipTo(topicOffset);
         writer.load(bytes, EntryHeader.bodyStart(offset, bytes), EntryHeader.isRecord(bytes));
+        return addLoaded(topicOffset, appendedMillis);
+    }
+
+    private boolean addLoaded(long topicOffset, long appendedMillis) {
+        skipTo(topicOffset);
         long timestamp = writer.timestampOr(appendedMillis);
         endBatchUnlessItSuits(
                 timestamp,

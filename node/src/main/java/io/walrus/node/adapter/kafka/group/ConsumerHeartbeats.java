@@ -59,14 +59,18 @@ final class ConsumerHeartbeats {
             checkSize(data.subscribedTopicRegex());
         }
         if (data.subscribedTopicNames() != null) {
-            for (String topic : data.subscribedTopicNames()) {
-                if (!rights.maySubscribe(topic)) {
-                    throw new TopicAuthorizationException(
-                            rights.explain(
-                                    Operation.DESCRIBE,
-                                    "topic " + topic,
-                                    "this token may not read topic " + topic));
-                }
+            requireRights(data.subscribedTopicNames(), rights);
+        }
+    }
+
+    static void requireRights(List<String> topics, KafkaRights rights) {
+        for (String topic : topics) {
+            if (!rights.maySubscribe(topic)) {
+                throw new TopicAuthorizationException(
+                        rights.explain(
+                                Operation.DESCRIBE,
+                                "topic " + topic,
+                                "this token may not read topic " + topic));
             }
         }
     }
@@ -115,11 +119,11 @@ final class ConsumerHeartbeats {
         }
     }
 
-    private static void requireText(String name, @Nullable String value) {
+    static void requireText(String name, @Nullable String value) {
         require(value == null || !value.isBlank(), "the " + name + " must not be empty");
     }
 
-    private static void require(boolean condition, String message) {
+    static void require(boolean condition, String message) {
         if (!condition) {
             throw new InvalidRequestException(message);
         }

@@ -162,7 +162,7 @@ final class CoordinatorFinder {
         return error(
                 Errors.INVALID_REQUEST,
                 keyType == CoordinatorType.SHARE.id()
-                        ? "Walrus does not support share groups; use a consumer group"
+                        ? "Walrus has no share coordinator, because each work queue stores its own state; use key type 0 for a share group"
                         : "expected key type 0 for a consumer group or 1 for a transactional id, got "
                                 + keyType);
     }

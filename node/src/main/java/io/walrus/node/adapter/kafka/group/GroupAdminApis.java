@@ -107,7 +107,7 @@ final class GroupAdminApis {
                                     shard.kafka()
                                             .consumerGroupDescribe(List.of(group), Shard.LATEST)
                                             .get(0);
-                            requireVisibleTopics(found, request.rights());
+                            requireVisibleTopics(assignedTopics(found), request.rights());
                             if (data.includeAuthorizedOperations()) {
                                 found.setAuthorizedOperations(
                                         operations(shard, group, request.rights()));
@@ -122,9 +122,8 @@ final class GroupAdminApis {
                 .thenApply(groups -> new ConsumerGroupDescribeResponseData().setGroups(groups));
     }
 
-    private static void requireVisibleTopics(
-            ConsumerGroupDescribeResponseData.DescribedGroup group, KafkaRights rights) {
-        if (!assignedTopics(group).allMatch(rights::mayDescribe)) {
+    static void requireVisibleTopics(Stream<String> topics, KafkaRights rights) {
+        if (!topics.allMatch(rights::mayDescribe)) {
             throw new TopicAuthorizationException(
                     rights.explain(
                             Operation.DESCRIBE,
@@ -170,7 +169,7 @@ final class GroupAdminApis {
                         });
     }
 
-    private <T> CompletionStage<List<T>> forEach(
+    <T> CompletionStage<List<T>> forEach(
             KafkaRequest request,
             List<String> groups,
             Operation operation,

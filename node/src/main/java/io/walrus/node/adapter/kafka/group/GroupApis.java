@@ -12,7 +12,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** The APIs of consumer groups. There is one instance per node. */
+/** The APIs of consumer groups and share groups. There is one instance per node. */
 public final class GroupApis implements AutoCloseable {
 
     private final Coordinators coordinators;
@@ -37,6 +37,8 @@ public final class GroupApis implements AutoCloseable {
         var members = new MemberApis(coordinators);
         var offsets = new OffsetApis(coordinators, services.metadata(), services.topics());
         var admin = new GroupAdminApis(coordinators);
+        var shareAdmin = new ShareAdminApis(services, coordinators, admin);
+        var shareOffsets = new ShareOffsetApis(services, coordinators);
         this.apis =
                 List.of(
                         KafkaApi.of(ApiKeys.FIND_COORDINATOR, 0, 6, finder::find),
@@ -55,11 +57,22 @@ public final class GroupApis implements AutoCloseable {
                                         ::commit),
                         KafkaApi.query(ApiKeys.OFFSET_FETCH, 1, 10, offsets::fetch),
                         KafkaApi.of(ApiKeys.OFFSET_DELETE, 0, 0, offsets::delete),
-                        KafkaApi.query(ApiKeys.LIST_GROUPS, 0, 5, admin::list),
+                        KafkaApi.query(ApiKeys.LIST_GROUPS, 0, 5, shareAdmin::list),
                         KafkaApi.query(ApiKeys.DESCRIBE_GROUPS, 0, 6, admin::describeClassic),
                         KafkaApi.query(
                                 ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, admin::describeConsumer),
-                        KafkaApi.of(ApiKeys.DELETE_GROUPS, 0, 2, admin::delete));
+                        KafkaApi.of(ApiKeys.DELETE_GROUPS, 0, 2, shareAdmin::delete),
+                        KafkaApi.of(
+                                ApiKeys.SHARE_GROUP_HEARTBEAT,
+                                1,
+                                1,
+                                new ShareHeartbeats(services, coordinators)::heartbeat),
+                        KafkaApi.query(ApiKeys.SHARE_GROUP_DESCRIBE, 1, 1, shareAdmin::describe),
+                        KafkaApi.query(
+                                ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, 0, 1, shareOffsets::describe),
+                        KafkaApi.of(ApiKeys.ALTER_SHARE_GROUP_OFFSETS, 0, 0, shareOffsets::alter),
+                        KafkaApi.of(
+                                ApiKeys.DELETE_SHARE_GROUP_OFFSETS, 0, 0, shareOffsets::delete));
     }
 
     public List<KafkaApi> apis() {

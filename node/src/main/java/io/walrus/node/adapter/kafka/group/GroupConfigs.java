@@ -48,11 +48,14 @@ public final class GroupConfigs {
     /** The others belong to kinds of groups that Walrus lacks. */
     private static final List<String> NAMES =
             GroupConfig.configNames().stream()
-                    .filter(name -> name.startsWith("consumer."))
+                    .filter(name -> name.startsWith("consumer.") || isForShareGroups(name))
                     .sorted()
                     .toList();
 
     private static final ShareGroupConfig SHARE_GROUPS = ShareGroupConfig.fromProps(Map.of());
+
+    /** A work queue delivers only committed records. */
+    private static final String ISOLATION = "read_committed";
 
     /** A config and its value for one group. */
     public record Value(ConfigDef.ConfigKey key, String value, boolean isSet) {}
@@ -83,8 +86,16 @@ public final class GroupConfigs {
         ConfigDef.ConfigKey key = keyOf(GroupConfig.CONFIG_DEF, name);
         return new Value(
                 key,
-                set.getOrDefault(name, String.valueOf(key.defaultValue)),
+                set.getOrDefault(
+                        name,
+                        name.equals(GroupConfig.SHARE_ISOLATION_LEVEL_CONFIG)
+                                ? ISOLATION
+                                : String.valueOf(key.defaultValue)),
                 set.containsKey(name));
+    }
+
+    private static boolean isForShareGroups(String name) {
+        return name.startsWith("share.");
     }
 
     /**
@@ -106,10 +117,35 @@ public final class GroupConfigs {
                         .toList();
         return read(view, group, Operation.ALTER_CONFIGS)
                 .thenCompose(
-                        before ->
-                                validatesOnly || (before.isEmpty() && values.isEmpty())
-                                        ? CompletableFuture.completedStage(null)
-                                        : write(group, changes));
+                        before -> {
+                            requireQueues(view, group, before, changes);
+                            return validatesOnly || (before.isEmpty() && values.isEmpty())
+                                    ? CompletableFuture.completedStage(null)
+                                    : write(group, changes);
+                        });
+    }
+
+    /**
+     * The share configs reach the group's work queues, so a token needs the right for their topics
+     * too.
+     */
+    private void requireQueues(
+            ClusterMetadata view,
+            String group,
+            Map<String, String> before,
+            List<KafkaGroupRecord.Config> changes) {
+        if (rights.isToken()
+                && changes.stream()
+                        .anyMatch(
+                                one ->
+                                        isForShareGroups(one.name())
+                                                && !Objects.equals(
+                                                        one.value(), before.get(one.name())))) {
+            require(
+                    Operation.ALTER_CONFIGS,
+                    group,
+                    ShareQueues.topicsOf(ShareQueues.partitionsOf(view, group)));
+        }
     }
 
     /** Kafka's limits keep every heartbeat interval below every session timeout. */
@@ -139,13 +175,25 @@ public final class GroupConfigs {
                             .formatted(name, limitOf(name, "min"), limitOf(name, "max"), value),
                     outOfRange);
         }
-        return String.valueOf(GroupConfig.CONFIG_DEF.parse(Map.of(name, value)).get(name));
+        String parsed = String.valueOf(GroupConfig.CONFIG_DEF.parse(Map.of(name, value)).get(name));
+        if (name.equals(GroupConfig.SHARE_ISOLATION_LEVEL_CONFIG) && !parsed.equals(ISOLATION)) {
+            throw new InvalidConfigurationException(
+                    "%s must be %s, because a work queue delivers only committed records, got %s"
+                            .formatted(name, ISOLATION, value));
+        }
+        return parsed;
     }
 
     /** Kafka's own message only names a broker config, which Walrus does not show. */
     private static Object limitOf(String name, String bound) {
-        String limit = name.replace("consumer.", "group.consumer." + bound + ".");
-        return keyOf(GroupCoordinatorConfig.CONFIG_DEF, limit).defaultValue;
+        String limit = "group." + name.replaceFirst("\\.", "." + bound + ".");
+        boolean isOfQueues = ShareGroupConfig.CONFIG_DEF.names().contains(limit);
+        return keyOf(
+                        isOfQueues
+                                ? ShareGroupConfig.CONFIG_DEF
+                                : GroupCoordinatorConfig.CONFIG_DEF,
+                        limit)
+                .defaultValue;
     }
 
     private static ConfigDef.ConfigKey keyOf(ConfigDef definitions, String name) {

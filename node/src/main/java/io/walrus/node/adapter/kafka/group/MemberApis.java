@@ -206,7 +206,7 @@ final class MemberApis {
         };
     }
 
-    private static void requireRoom(
+    static void requireRoom(
             Shard shard, KafkaRequest request, String group, long bytes, boolean isNew) {
         Optional<String> refusal = shard.memory().admit(request, group, bytes, isNew);
         if (refusal.isPresent()) {
@@ -214,7 +214,7 @@ final class MemberApis {
         }
     }
 
-    private static long sizeOf(KafkaRequest request) {
+    static long sizeOf(KafkaRequest request) {
         return request.body().data().size(new ObjectSerializationCache(), request.version());
     }
 }

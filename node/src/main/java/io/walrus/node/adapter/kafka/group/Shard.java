@@ -64,6 +64,7 @@ final class Shard {
     private final ShardTasks tasks;
     private final GroupCoordinatorShard kafka;
     private final ShardMemory memory;
+    private final ShareMembers shareMembers;
     private final Subscriptions subscriptions = new Subscriptions();
     private final IdentityHashMap<CompletableFuture<?>, Boolean> waiting = new IdentityHashMap<>();
     private final GroupSizes sizes = new GroupSizes();
@@ -90,6 +91,7 @@ final class Shard {
                         tasks,
                         kafka,
                         scheduler::nanoTime);
+        this.shareMembers = new ShareMembers(scheduler, thread, subscriptions, memory);
     }
 
     /**
@@ -182,6 +184,14 @@ final class Shard {
 
     ShardTasks tasks() {
         return tasks;
+    }
+
+    int index() {
+        return offsets.index();
+    }
+
+    ShareMembers shareMembers() {
+        return shareMembers;
     }
 
     ShardMemory memory() {
@@ -413,6 +423,7 @@ final class Shard {
         if (!isUnloaded) {
             isUnloaded = true;
             tasks.cancelAll();
+            shareMembers.close();
             memory.close();
             List.copyOf(waiting.keySet())
                     .forEach(

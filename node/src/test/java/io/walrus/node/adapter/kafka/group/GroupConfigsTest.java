@@ -91,7 +91,12 @@ final class GroupConfigsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "SET, share.auto.offset.reset, earliest, Walrus does not support share groups",
+        "SET, share.auto.offset.reset, oldest, Invalid value",
+        "SET, share.isolation.level, read_uncommitted, delivers only committed records",
+        "SET, share.delivery.count.limit, 99, 'must be between 2 and 10, got 99'",
+        "SET, share.record.lock.duration.ms, 1000, 'must be between 15000 and 60000, got 1000'",
+        "SET, share.partition.max.record.locks, 9999, 'must be between 100 and 4000, got 9999'",
+        "SET, share.heartbeat.interval.ms, 10, 'must be between 5000 and 15000, got 10'",
         "SET, streams.num.standby.replicas, 1, Walrus does not support streams groups",
         "SET, retention.ms, 1, unknown group config retention.ms",
         "SET, consumer.session.timeout.ms, 100, 'must be between 45000 and 60000, got 100'",

@@ -22,7 +22,6 @@ import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -31,7 +30,6 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
-import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -182,26 +180,6 @@ final class KafkaGroupsTest {
                 : response.assignment().topicPartitions().stream()
                         .mapToInt(topic -> topic.partitions().size())
                         .sum();
-    }
-
-    @Test
-    void shareConsumerFailsWithTheReason() {
-        Map<String, Object> config =
-                Map.of("bootstrap.servers", CLUSTER.bootstrapServers(), "group.id", "queue");
-        create("queue", 1);
-        try (var consumer =
-                new KafkaShareConsumer<>(
-                        config, new StringDeserializer(), new StringDeserializer())) {
-            consumer.subscribe(List.of("queue"));
-
-            // The client does not interrupt a poll when its background thread fails.
-            assertThatThrownBy(
-                            () ->
-                                    pollUntil(
-                                            () -> false,
-                                            () -> consumer.poll(Duration.ofMillis(20))))
-                    .hasMessageContaining("does not support the share group protocol");
-        }
     }
 
     /** Earlier releases let users create a topic with this name. */

@@ -1,0 +1,311 @@
+package io.walrus.it.simulation;
+
+import static io.walrus.it.simulation.Script.TOPIC;
+
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgePartition;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgeTopic;
+import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.ShareFetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ShareFetchResponse;
+import org.apache.kafka.common.utils.Utils;
+
+/** The consumers of one share group, which read one partition, and what they have seen of it. */
+final class ShareConsumers {
+    static final String GROUP = "mailers";
+    static final byte ACCEPT = 1;
+    static final byte RELEASE = 2;
+    static final byte REJECT = 3;
+
+    /** The values of all deliveries, in the order of their arrival. */
+    final List<String> delivered = new ArrayList<>();
+
+    /** The values for which an acceptance was sent, whether or not it was confirmed. */
+    final Set<String> accepted = new TreeSet<>();
+
+    /** The values whose rejection was confirmed. */
+    final Set<String> rejected = new TreeSet<>();
+
+    final Map<Long, String> valuesByOffset = new TreeMap<>();
+
+    private final Clients clients;
+    private final KafkaPorts ports;
+    private final Timeline time;
+
+    /** When the acceptance or rejection of each offset was first confirmed. */
+    private final Map<Long, Long> finishedNanos = new HashMap<>();
+
+    private Uuid topicId = Uuid.ZERO_UUID;
+    private final List<Consumer> consumers = new ArrayList<>();
+
+    ShareConsumers(Clients clients) {
+        this.clients = clients;
+        this.ports = new KafkaPorts(clients.cluster);
+        this.time = clients.time;
+    }
+
+    /** Joins the group, which creates its queue. */
+    Consumer join(Supplier<Byte> decide) {
+        var consumer = new Consumer("member-" + consumers.size(), decide);
+        consumers.add(consumer);
+        for (int attempt = 0;
+                consumer.memberEpoch == 0 || topicId.equals(Uuid.ZERO_UUID);
+                attempt++) {
+            if (attempt == 100) {
+                throw new AssertionError(consumer.id + " was not assigned the partition");
+            }
+            clients.await(consumer.heartbeat());
+            time.runFor(100);
+        }
+        return consumer;
+    }
+
+    void disconnect() {
+        consumers.forEach(consumer -> consumer.link.close());
+    }
+
+    int leader() {
+        return clients.cluster
+                .consensus
+                .state()
+                .topic(TOPIC)
+                .orElseThrow()
+                .lastSegment()
+                .leaderNode();
+    }
+
+    /**
+     * Like Kafka's consumer, it fetches from the leader, and drops its records when that changes.
+     */
+    final class Consumer {
+        private final String id;
+        private final Supplier<Byte> decide;
+        private final SortedMap<Long, String> held = new TreeMap<>();
+        private KafkaLink link = ports.connect(leader());
+        private int memberEpoch;
+        private int sessionEpoch;
+
+        private Consumer(String id, Supplier<Byte> decide) {
+            this.id = id;
+            this.decide = decide;
+        }
+
+        Future<?> heartbeat() {
+            var find = new FindCoordinatorRequestData().setKey(GROUP);
+            return ports.call(
+                            clients.cluster.anyMachine().id,
+                            find,
+                            3,
+                            FindCoordinatorResponseData.class)
+                    .compose(
+                            found ->
+                                    found.filter(one -> one.errorCode() == 0)
+                                            .map(one -> heartbeat(one.nodeId()))
+                                            .orElseGet(Future::succeededFuture));
+        }
+
+        private Future<Void> heartbeat(int coordinator) {
+            var request =
+                    new ShareGroupHeartbeatRequestData()
+                            .setGroupId(GROUP)
+                            .setMemberId(id)
+                            .setMemberEpoch(memberEpoch)
+                            .setSubscribedTopicNames(memberEpoch == 0 ? List.of(TOPIC) : null);
+            return ports.call(coordinator, request, 1, ShareGroupHeartbeatResponseData.class)
+                    .onSuccess(reply -> reply.ifPresent(this::onHeartbeat))
+                    .mapEmpty();
+        }
+
+        private void onHeartbeat(ShareGroupHeartbeatResponseData reply) {
+            Errors error = Errors.forCode(reply.errorCode());
+            if (error == Errors.NONE) {
+                memberEpoch = reply.memberEpoch();
+                if (reply.assignment() != null) {
+                    reply.assignment()
+                            .topicPartitions()
+                            .forEach(topic -> topicId = topic.topicId());
+                }
+            } else if (error == Errors.UNKNOWN_MEMBER_ID || error == Errors.FENCED_MEMBER_EPOCH) {
+                memberEpoch = 0;
+            } else if (!(error.exception() instanceof RetriableException)) {
+                time.fail(id + " would stop after " + reply);
+            }
+        }
+
+        /** Loses its connection and its records. */
+        void crash() {
+            link.close();
+            link = ports.connect(leader());
+            held.clear();
+            sessionEpoch = 0;
+        }
+
+        /** Acknowledges its records, and usually fetches more with the same request. */
+        Future<?> poll() {
+            if (!link.isOpen() || link.nodeId != leader()) {
+                crash();
+            }
+            var decisions = new TreeMap<Long, Byte>();
+            held.forEach(
+                    (offset, value) -> {
+                        byte type = decide.get();
+                        decisions.put(offset, type);
+                        if (type == ACCEPT) {
+                            accepted.add(value);
+                        }
+                    });
+            held.clear();
+            return decisions.isEmpty() || time.chance(0.7)
+                    ? fetch(decisions)
+                    : acknowledge(decisions);
+        }
+
+        private Future<?> fetch(Map<Long, Byte> decisions) {
+            var partition = new FetchPartition();
+            decisions.forEach(
+                    (offset, type) ->
+                            partition
+                                    .acknowledgementBatches()
+                                    .add(
+                                            new ShareFetchRequestData.AcknowledgementBatch()
+                                                    .setFirstOffset(offset)
+                                                    .setLastOffset(offset)
+                                                    .setAcknowledgeTypes(List.of(type))));
+            var topic = new FetchTopic().setTopicId(topicId);
+            topic.partitions().add(partition);
+            var request =
+                    new ShareFetchRequestData()
+                            .setGroupId(GROUP)
+                            .setMemberId(id)
+                            .setShareSessionEpoch(sessionEpoch++)
+                            .setMaxWaitMs(300)
+                            .setMaxRecords(time.between(1, 5));
+            request.topics().add(topic);
+            long sentNanos = time.nanos();
+            return link.send(request, 2, ShareFetchResponseData.class)
+                    .onSuccess(
+                            reply ->
+                                    reply.filter(one -> one.errorCode() == 0)
+                                            .ifPresentOrElse(
+                                                    one -> {
+                                                        var result =
+                                                                one.responses()
+                                                                        .iterator()
+                                                                        .next()
+                                                                        .partitions()
+                                                                        .get(0);
+                                                        confirm(
+                                                                decisions,
+                                                                result.acknowledgeErrorCode());
+                                                        receive(
+                                                                result,
+                                                                request.maxRecords(),
+                                                                sentNanos);
+                                                    },
+                                                    this::crash));
+        }
+
+        private Future<?> acknowledge(Map<Long, Byte> decisions) {
+            var partition = new AcknowledgePartition();
+            decisions.forEach(
+                    (offset, type) ->
+                            partition
+                                    .acknowledgementBatches()
+                                    .add(
+                                            new ShareAcknowledgeRequestData.AcknowledgementBatch()
+                                                    .setFirstOffset(offset)
+                                                    .setLastOffset(offset)
+                                                    .setAcknowledgeTypes(List.of(type))));
+            var topic = new AcknowledgeTopic().setTopicId(topicId);
+            topic.partitions().add(partition);
+            var request =
+                    new ShareAcknowledgeRequestData()
+                            .setGroupId(GROUP)
+                            .setMemberId(id)
+                            .setShareSessionEpoch(sessionEpoch++);
+            request.topics().add(topic);
+            return link.send(request, 2, ShareAcknowledgeResponseData.class)
+                    .onSuccess(
+                            reply ->
+                                    reply.filter(one -> one.errorCode() == 0)
+                                            .ifPresentOrElse(
+                                                    one ->
+                                                            confirm(
+                                                                    decisions,
+                                                                    one.responses()
+                                                                            .iterator()
+                                                                            .next()
+                                                                            .partitions()
+                                                                            .get(0)
+                                                                            .errorCode()),
+                                                    this::crash));
+        }
+
+        private void confirm(Map<Long, Byte> decisions, short errorCode) {
+            decisions.forEach(
+                    (offset, type) -> {
+                        if (errorCode == 0 && type != RELEASE) {
+                            finishedNanos.putIfAbsent(offset, time.nanos());
+                        }
+                        if (errorCode == 0 && type == REJECT) {
+                            rejected.add(valuesByOffset.get(offset));
+                        }
+                    });
+        }
+
+        private void receive(
+                ShareFetchResponseData.PartitionData result, int recordsMax, long sentNanos) {
+            var offsets = new ArrayList<Long>();
+            for (var record : ShareFetchResponse.recordsOrFail(result).records()) {
+                String value = Utils.utf8(record.value());
+                offsets.add(record.offset());
+                held.put(record.offset(), value);
+                delivered.add(value);
+                if (!valuesByOffset
+                        .computeIfAbsent(record.offset(), first -> value)
+                        .equals(value)) {
+                    time.fail("offset %d has changed to %s".formatted(record.offset(), value));
+                }
+                if (finishedNanos.getOrDefault(record.offset(), Long.MAX_VALUE) <= sentNanos) {
+                    time.fail("%s was redelivered after its acknowledgement".formatted(value));
+                }
+            }
+            List<Long> acquired =
+                    result.acquiredRecords().stream()
+                            .flatMap(
+                                    range ->
+                                            LongStream.rangeClosed(
+                                                            range.firstOffset(), range.lastOffset())
+                                                    .boxed())
+                            .toList();
+            if (!offsets.equals(acquired)
+                    || !offsets.equals(List.copyOf(held.keySet()))
+                    || offsets.size() > recordsMax) {
+                time.fail(
+                        "expected at most %d acquired records in order, got %s and %s"
+                                .formatted(recordsMax, offsets, acquired));
+            }
+        }
+    }
+}

@@ -1,0 +1,360 @@
+package io.walrus.node.adapter.kafka.data;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.Acl.Operation;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.kafka.api.KafkaServices;
+import io.walrus.node.adapter.kafka.api.KafkaTopics;
+import io.walrus.node.adapter.kafka.api.ShareSettings;
+import io.walrus.node.adapter.kafka.data.ShareSession.Held;
+import io.walrus.node.adapter.kafka.data.ShareSession.Holding;
+import io.walrus.node.adapter.kafka.data.ShareSession.PartitionId;
+import io.walrus.node.operation.plane.WorkQueue;
+import io.walrus.node.operation.plane.WorkQueues;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.segment.read.TopicOffsets;
+import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.Requester;
+import io.walrus.node.task.Reservation;
+import io.walrus.node.task.Stages;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Receipt;
+import io.walrus.protocol.StoredRecord;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData.AcquiredRecords;
+import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ShareFetchResponseData.ShareFetchableTopicResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.ApiError;
+
+/**
+ * Takes the records for one ShareFetch, and collects its reply.
+ *
+ * <p>The request waits in the line of each of its queues, beside the native workers. A few queues
+ * may be asked at once, each for an equal part of the request's limits. The first records end the
+ * waiting, and the reply includes those of the attempts that are in flight. Whatever is taken is
+ * either sent or given back.
+ *
+ * <p>The node asks each queue's coordinator, so it never redirects a consumer. Any thread may call;
+ * the lock guards the results.
+ */
+final class ShareFetch {
+    private static final int ATTEMPTS_MAX = 8;
+    private static final int BYTES_MAX = 16 << 20;
+    private static final int WAIT_MILLIS_MAX = 60_000;
+
+    /**
+     * A consumer fetches again at once, so a partition that cannot be asked delays the reply by
+     * this much.
+     */
+    private static final int PAUSE_MILLIS = 500;
+
+    private record Source(PartitionId key, TopicMetadata partition, WorkQueue queue) {}
+
+    /** The part of the request's limits that one attempt may use. */
+    private record Portion(int records, int bytes) {}
+
+    private final KafkaServices services;
+    private final KafkaRequest request;
+    private final ShareFetchRequestData data;
+    private final ShareSession session;
+    private final ShareSettings settings;
+    private final WorkQueues queues;
+    private final Requester requester;
+    private final Reservation replyMemory;
+    private final Map<PartitionId, PartitionData> results = new LinkedHashMap<>();
+
+    /** Completes once there is a reason to reply. */
+    private final CompletableFuture<Void> hasNews = new CompletableFuture<>();
+
+    ShareFetch(
+            KafkaServices services,
+            KafkaRequest request,
+            ShareSession session,
+            ShareSettings settings) {
+        this.services = services;
+        this.request = request;
+        this.data = request.data(ShareFetchRequestData.class);
+        this.session = session;
+        this.settings = settings;
+        this.queues = services.dataPlane().queues();
+        this.requester =
+                Requester.of(
+                        () -> request.isConnected() && !session.isClosed(),
+                        request.rights()::chargedUser,
+                        request.requester()::awaitStore);
+        this.replyMemory =
+                request.memory().newReservation(services.memory().budget(NodeMemory.Use.REPLIES));
+    }
+
+    /** Returns a partition that the client may read, or throws Kafka's exception. */
+    static TopicMetadata find(KafkaServices services, KafkaRequest request, PartitionId key) {
+        var partitions = new Partitions(services, request);
+        TopicMetadata topic =
+                services.topics()
+                        .topic(partitions.view(), key.topicId())
+                        .orElseThrow(Errors.UNKNOWN_TOPIC_ID::exception);
+        return partitions.find(topic.name(), key.index(), request.rights()::mayRead);
+    }
+
+    /** Completes when the reply has records, or the time is up. */
+    CompletionStage<?> take() {
+        long startNanos = services.scheduler().nanoTime();
+        List<PartitionId> keys = session.nextTurn(startNanos);
+        if (data.isRenewAck() || data.maxRecords() <= 0 || data.maxBytes() <= 0) {
+            return CompletableFuture.completedStage(null);
+        }
+        // The client may have heard of a topic or a queue from a node that is ahead.
+        CompletionStage<?> current =
+                keys.stream().allMatch(this::hasQueue)
+                        ? CompletableFuture.completedStage(true)
+                        : services.metadata().catchUp();
+        return current.thenCompose(known -> awaitAny(keys))
+                .thenCompose(ended -> pauseSince(startNanos));
+    }
+
+    private boolean hasQueue(PartitionId key) {
+        ClusterMetadata view = services.metadata().view();
+        return services.topics()
+                .topic(view, key.topicId())
+                .flatMap(topic -> KafkaTopics.partition(view, topic.name(), key.index()))
+                .flatMap(partition -> WorkQueue.find(view, partition, session.group()))
+                .isPresent();
+    }
+
+    private CompletionStage<?> awaitAny(List<PartitionId> keys) {
+        List<Source> sources = keys.stream().flatMap(key -> sourceOf(key).stream()).toList();
+        int attempts =
+                Math.max(1, Math.min(ATTEMPTS_MAX, Math.min(sources.size(), data.maxRecords())));
+        var portion =
+                new Portion(
+                        Math.min(Command.BATCH_ENTRIES_MAX, data.maxRecords() / attempts),
+                        Math.max(1, Math.min(BYTES_MAX, data.maxBytes()) / attempts));
+        int millisMax =
+                Math.min(
+                        Math.max(0, data.maxWaitMs()),
+                        sources.size() < keys.size() ? PAUSE_MILLIS : WAIT_MILLIS_MAX);
+        var turns = new ConcurrencyLimit(attempts);
+        return Stages.each(
+                sources,
+                source ->
+                        await(source, millisMax, () -> turns.run(() -> attempt(source, portion))));
+    }
+
+    /**
+     * Leaves out a partition that has no queue, or whose offsets are unknown until a segment is
+     * sealed.
+     */
+    private Optional<Source> sourceOf(PartitionId key) {
+        TopicMetadata partition;
+        try {
+            partition = find(services, request, key);
+        } catch (ApiException refused) {
+            fail(key, ApiError.fromThrowable(refused));
+            return Optional.empty();
+        }
+        Optional<WorkQueue> queue =
+                WorkQueue.find(services.metadata().view(), partition, session.group());
+        queue.ifPresent(found -> session.use(key, found));
+        return queue.filter(found -> TopicOffsets.firstSealing(partition).isEmpty())
+                .map(found -> new Source(key, partition, found));
+    }
+
+    private CompletionStage<Boolean> await(
+            Source source, int millisMax, Supplier<CompletionStage<List<Buffer>>> attempt) {
+        if (hasNews.isDone()) {
+            return CompletableFuture.completedStage(true);
+        }
+        return queues.await(source.queue(), millisMax, requester, attempt, hasNews)
+                .handle(
+                        (entries, failure) -> {
+                            RefusedException refusal =
+                                    failure == null ? null : Refusals.from(failure);
+                            if (refusal != null && refusal.code() != ErrorCode.AT_LIMIT) {
+                                fail(
+                                        source.key(),
+                                        new ApiError(
+                                                Partitions.readError(refusal), refusal.message()));
+                            }
+                            return true;
+                        });
+    }
+
+    /**
+     * A consumer without room is refused, because it would otherwise stay first in line and block
+     * the others.
+     */
+    private CompletionStage<List<Buffer>> attempt(Source source, Portion portion) {
+        if (hasNews.isDone()) {
+            return CompletableFuture.completedStage(List.of());
+        }
+        int reserved =
+                session.reserve(
+                        source.key(),
+                        portion.records(),
+                        settings.heldMax(),
+                        services.scheduler().nanoTime());
+        if (reserved == 0) {
+            return Refusals.failed(ErrorCode.AT_LIMIT, "the consumer holds too many records");
+        }
+        return queues.take(
+                        source.queue(), reserved, portion.bytes(), settings.holdMillis(), requester)
+                .whenComplete(
+                        (taken, failure) ->
+                                deliver(source, failure == null ? taken : List.of(), reserved));
+    }
+
+    private void deliver(Source source, List<Buffer> taken, int reserved) {
+        long deadlineNanos =
+                services.scheduler().nanoTime()
+                        + TimeUnit.MILLISECONDS.toNanos(settings.holdMillis());
+        boolean isAllowed = taken.isEmpty() || mayRead(source);
+        // A consumer takes a record that is out of order for a gap.
+        var stored = new TreeMap<Long, Buffer>();
+        var held = new ArrayList<Held>();
+        for (Buffer entry : taken) {
+            Buffer record = Receipt.payloadOf(entry);
+            var one = new Held(record.getLong(Long.BYTES), Receipt.of(entry), deadlineNanos);
+            held.add(one);
+            stored.put(one.offset(), record);
+        }
+        held.sort(Comparator.comparingLong(Held::offset));
+        int unknown =
+                (int) held.stream().filter(one -> one.offset() == StoredRecord.NO_OFFSET).count();
+        List<Held> sent = isAllowed ? held.subList(unknown, held.size()) : List.of();
+        boolean isKept = session.hold(source.key(), new Holding(source.queue(), sent), reserved);
+        giveBack(source, isKept ? held.subList(0, held.size() - sent.size()) : held);
+        if (isKept && !sent.isEmpty()) {
+            send(source, sent, stored.tailMap(0L, true));
+        }
+    }
+
+    private boolean mayRead(Source source) {
+        return request.rights().mayRead(source.partition().topicName())
+                && request.rights().mayOnGroupId(Operation.READ, session.group());
+    }
+
+    /**
+     * No consumer has seen these records, so the delivery does not count. An exception is a
+     * redriven record that has lost both its segment and its offset, which would otherwise never
+     * leave the queue.
+     */
+    private void giveBack(Source source, List<Held> unsent) {
+        if (unsent.isEmpty()) {
+            return;
+        }
+        Function<Held, Receipt> explained =
+                one ->
+                        one.receipt()
+                                .because(
+                                        one.offset() == StoredRecord.NO_OFFSET
+                                                        && source.partition()
+                                                                .isRemoved(one.receipt().segment())
+                                                ? "it has no offset, so a share consumer cannot receive it"
+                                                : GroupCommand.GiveBack.UNHANDLED);
+        int delayMillis = unsent.get(0).offset() == StoredRecord.NO_OFFSET ? PAUSE_MILLIS : 0;
+        var unused =
+                queues.giveBack(
+                        source.queue(), unsent.stream().map(explained).toList(), delayMillis);
+    }
+
+    private void send(Source source, List<Held> held, NavigableMap<Long, Buffer> stored) {
+        MemoryRecords records = FetchedRecords.of(source.partition(), stored);
+        replyMemory.add(records.sizeInBytes());
+        List<AcquiredRecords> acquired = rangesOf(held);
+        synchronized (this) {
+            resultOf(source.key()).setRecords(records).setAcquiredRecords(acquired);
+        }
+        hasNews.complete(null);
+    }
+
+    private static List<AcquiredRecords> rangesOf(List<Held> held) {
+        var ranges = new ArrayList<AcquiredRecords>();
+        AcquiredRecords last = null;
+        for (Held one : held) {
+            short deliveries = (short) Math.min(Short.MAX_VALUE, one.receipt().deliveries());
+            if (last == null
+                    || last.lastOffset() + 1 != one.offset()
+                    || last.deliveryCount() != deliveries) {
+                last =
+                        new AcquiredRecords()
+                                .setFirstOffset(one.offset())
+                                .setDeliveryCount(deliveries);
+                ranges.add(last);
+            }
+            last.setLastOffset(one.offset());
+        }
+        return ranges;
+    }
+
+    private CompletionStage<Void> pauseSince(long startNanos) {
+        long millis =
+                Math.min(PAUSE_MILLIS, data.maxWaitMs())
+                        - TimeUnit.NANOSECONDS.toMillis(
+                                services.scheduler().nanoTime() - startNanos);
+        return hasNews.isDone() || millis <= 0
+                ? CompletableFuture.completedStage(null)
+                : services.scheduler().delay(millis);
+    }
+
+    /** Adds a partition to the reply, with the result of its acknowledgements. */
+    synchronized void acknowledged(PartitionId key, ApiError result) {
+        PartitionData partition = resultOf(key);
+        if (result.isFailure()) {
+            partition
+                    .setAcknowledgeErrorCode(result.error().code())
+                    .setAcknowledgeErrorMessage(result.message());
+        }
+    }
+
+    private synchronized void fail(PartitionId key, ApiError error) {
+        resultOf(key).setErrorCode(error.error().code()).setErrorMessage(error.message());
+    }
+
+    private PartitionData resultOf(PartitionId key) {
+        return results.computeIfAbsent(
+                key,
+                first ->
+                        new PartitionData()
+                                .setPartitionIndex(key.index())
+                                .setRecords(MemoryRecords.EMPTY));
+    }
+
+    synchronized ShareFetchResponseData reply() {
+        var reply = new ShareFetchResponseData().setAcquisitionLockTimeoutMs(settings.holdMillis());
+        results.forEach(
+                (key, result) -> {
+                    ShareFetchableTopicResponse topic = reply.responses().find(key.topicId());
+                    if (topic == null) {
+                        topic = new ShareFetchableTopicResponse().setTopicId(key.topicId());
+                        reply.responses().add(topic);
+                    }
+                    // Without a leader's id, an error redirects no consumer.
+                    result.currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
+                    topic.partitions().add(result);
+                });
+        return reply;
+    }
+}

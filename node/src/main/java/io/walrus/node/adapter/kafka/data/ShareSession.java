@@ -1,0 +1,265 @@
+package io.walrus.node.adapter.kafka.data;
+
+import io.walrus.node.operation.plane.WorkQueue;
+import io.walrus.node.segment.LeaderPins;
+import io.walrus.protocol.Receipt;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidRecordStateException;
+import org.apache.kafka.common.errors.InvalidShareSessionEpochException;
+import org.apache.kafka.common.errors.ShareSessionLimitReachedException;
+import org.apache.kafka.common.requests.ShareRequestMetadata;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The partitions from which a share consumer fetches through this node, and the receipt of each
+ * record that it holds. The queue's coordinator decides who holds a record; a session only
+ * translates Kafka's offsets.
+ *
+ * <p>Any thread may call. The lock guards all mutable fields, and is taken before that of {@link
+ * ShareMemory}.
+ */
+final class ShareSession {
+    private static final int SESSION_BYTES = 1_024;
+    private static final int PARTITION_BYTES = 256;
+    private static final int RECORD_BYTES = 128;
+
+    /** A partition, as requests name it. */
+    record PartitionId(Uuid topicId, int index) {}
+
+    /** A delivered record, and the end of its hold. */
+    record Held(long offset, Receipt receipt, long deadlineNanos) {}
+
+    /** Some records of one queue. */
+    record Holding(WorkQueue queue, List<Held> records) {}
+
+    private static final class Source {
+        final NavigableMap<Long, Held> held = new TreeMap<>();
+        @Nullable WorkQueue queue;
+        boolean isFetched = true;
+    }
+
+    private final String group;
+    private final String user;
+    private final ShareMemory memory;
+    private final LeaderPins pins;
+    private final Map<PartitionId, Source> sources = new LinkedHashMap<>();
+    private long chargedBytes;
+    private int epoch;
+    private int turn;
+    private boolean isClosed;
+
+    /** Throws Kafka's exception if there is no memory for another session. */
+    ShareSession(String group, String user, ShareMemory memory, LeaderPins pins) {
+        this.group = group;
+        this.user = user;
+        this.memory = memory;
+        this.pins = pins;
+        chargeOrRefuse(SESSION_BYTES);
+    }
+
+    String group() {
+        return group;
+    }
+
+    /** Accepts the epoch of a request, or throws Kafka's exception unless it is the next one. */
+    synchronized void begin(int requested) {
+        if (requested != epoch) {
+            throw new InvalidShareSessionEpochException(
+                    "expected session epoch %d, got %d".formatted(epoch, requested));
+        }
+        epoch = ShareRequestMetadata.nextEpoch(epoch);
+    }
+
+    /**
+     * Adds a partition to those that are fetched, or throws Kafka's exception if there is no
+     * memory.
+     */
+    synchronized void add(PartitionId key) {
+        Source known = sources.get(key);
+        if (known == null) {
+            chargeOrRefuse(PARTITION_BYTES);
+            sources.put(key, new Source());
+        } else {
+            known.isFetched = true;
+        }
+    }
+
+    /** Stops fetching a partition. Its records can still be acknowledged. */
+    synchronized void forget(PartitionId key) {
+        Source source = sources.get(key);
+        if (source != null) {
+            source.isFetched = false;
+        }
+    }
+
+    /** Returns the fetched partitions, beginning with another one each time. */
+    synchronized List<PartitionId> nextTurn(long nowNanos) {
+        var fetched = new ArrayList<PartitionId>();
+        for (Iterator<Map.Entry<PartitionId, Source>> all = sources.entrySet().iterator();
+                all.hasNext(); ) {
+            Map.Entry<PartitionId, Source> next = all.next();
+            Source source = next.getValue();
+            if (source.isFetched) {
+                fetched.add(next.getKey());
+                continue;
+            }
+            dropExpired(source, nowNanos);
+            if (source.held.isEmpty()) {
+                useQueue(source, null);
+                discharge(PARTITION_BYTES);
+                all.remove();
+            }
+        }
+        Collections.rotate(fetched, --turn);
+        return fetched;
+    }
+
+    /** Sets the queue behind a partition. The receipts of a deleted queue are dropped. */
+    synchronized void use(PartitionId key, WorkQueue queue) {
+        Source source = sources.get(key);
+        if (source != null && !queue.equals(source.queue)) {
+            useQueue(source, queue);
+        }
+    }
+
+    private void useQueue(Source source, @Nullable WorkQueue queue) {
+        if (queue != null) {
+            pins.pin(queue.partition());
+        }
+        if (source.queue != null) {
+            pins.release(source.queue.partition());
+        }
+        source.queue = queue;
+        discharge((long) RECORD_BYTES * source.held.size());
+        source.held.clear();
+    }
+
+    /**
+     * Reserves room for some records, and returns for how many. The caller passes that number to
+     * {@link #hold}. Records whose hold has expired make room if necessary.
+     */
+    synchronized int reserve(PartitionId key, int wanted, int heldMax, long nowNanos) {
+        Source source = sources.get(key);
+        if (source == null) {
+            return 0;
+        }
+        if (source.held.size() + wanted <= heldMax && tryCharge((long) RECORD_BYTES * wanted)) {
+            return wanted;
+        }
+        dropExpired(source, nowNanos);
+        int count = Math.max(0, Math.min(wanted, heldMax - source.held.size()));
+        while (count > 0 && !tryCharge((long) RECORD_BYTES * count)) {
+            count /= 2;
+        }
+        return count;
+    }
+
+    private void dropExpired(Source source, long nowNanos) {
+        int before = source.held.size();
+        source.held.values().removeIf(one -> nowNanos - one.deadlineNanos() > 0);
+        discharge((long) RECORD_BYTES * (before - source.held.size()));
+    }
+
+    /** Uses a reservation for delivered records. Returns false if the session has ended. */
+    synchronized boolean hold(PartitionId key, Holding delivered, int reserved) {
+        Source source = sources.get(key);
+        boolean isKept = source != null && delivered.queue().equals(source.queue);
+        int added = 0;
+        if (source != null && isKept) {
+            for (Held one : delivered.records()) {
+                added += source.held.put(one.offset(), one) == null ? 1 : 0;
+            }
+        }
+        discharge((long) RECORD_BYTES * (reserved - added));
+        return isKept;
+    }
+
+    /**
+     * Removes the records in some ranges of offsets. Throws Kafka's exception, and removes none,
+     * unless it has all of them.
+     */
+    synchronized Holding remove(PartitionId key, List<ShareAcknowledgements.Range> ranges) {
+        Source source = sources.get(key);
+        if (source == null || source.queue == null) {
+            throw new InvalidRecordStateException(
+                    "this session has not fetched any records from the partition");
+        }
+        var records = new ArrayList<Held>();
+        for (ShareAcknowledgements.Range range : ranges) {
+            int before = records.size();
+            records.addAll(source.held.subMap(range.first(), true, range.last(), true).values());
+            if (records.size() - before - 1 != range.last() - range.first()) {
+                throw new InvalidRecordStateException(
+                        "this consumer holds only %d of the records from offset %d to %d"
+                                .formatted(records.size() - before, range.first(), range.last()));
+            }
+        }
+        records.forEach(one -> source.held.remove(one.offset()));
+        discharge((long) RECORD_BYTES * records.size());
+        return new Holding(source.queue, records);
+    }
+
+    /**
+     * Takes back removed records that the consumer still holds, unless they have been redelivered
+     * to it.
+     */
+    synchronized void restore(PartitionId key, Holding removed) {
+        Source source = sources.get(key);
+        if (source == null || !removed.queue().equals(source.queue)) {
+            return;
+        }
+        for (Held one : removed.records()) {
+            if (!source.held.containsKey(one.offset()) && tryCharge(RECORD_BYTES)) {
+                source.held.put(one.offset(), one);
+            }
+        }
+    }
+
+    synchronized boolean isClosed() {
+        return isClosed;
+    }
+
+    /** Ends the session, and returns the records that it still held. */
+    synchronized List<Holding> close() {
+        var left = new ArrayList<Holding>();
+        for (Source source : sources.values()) {
+            if (source.queue != null && !source.held.isEmpty()) {
+                left.add(new Holding(source.queue, List.copyOf(source.held.values())));
+            }
+            useQueue(source, null);
+        }
+        sources.clear();
+        discharge(chargedBytes);
+        isClosed = true;
+        return left;
+    }
+
+    private void chargeOrRefuse(long bytes) {
+        if (!tryCharge(bytes)) {
+            throw new ShareSessionLimitReachedException(
+                    "this node has no memory for more share sessions; stop idle consumers, or give it a larger heap");
+        }
+    }
+
+    private boolean tryCharge(long bytes) {
+        boolean isCharged = !isClosed && memory.tryAdd(user, bytes);
+        chargedBytes += isCharged ? bytes : 0;
+        return isCharged;
+    }
+
+    /** Closing has already returned the reservations of the takes in flight. */
+    private void discharge(long bytes) {
+        if (!isClosed && bytes > 0) {
+            chargedBytes -= bytes;
+            memory.remove(user, bytes);
+        }
+    }
+}

@@ -1,0 +1,313 @@
+package io.walrus.node.adapter.kafka.group;
+
+import io.walrus.client.OffsetRange;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.adapter.kafka.api.KafkaRights;
+import io.walrus.node.adapter.kafka.api.KafkaServices;
+import io.walrus.node.adapter.kafka.api.KafkaTopics;
+import io.walrus.node.adapter.kafka.api.ShareSettings;
+import io.walrus.node.operation.group.GroupSettings;
+import io.walrus.node.operation.plane.DataPlane;
+import io.walrus.node.operation.plane.WorkQueue;
+import io.walrus.node.security.access.DeadLetterRights;
+import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.RefusedException;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicName;
+import io.walrus.report.GroupReport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
+
+/**
+ * The work queues behind one share group, as one request may use them. A change needs the rights of
+ * the native command that makes it. Failures are Kafka's exceptions. Any thread may call.
+ */
+final class ShareQueues {
+    /** Limits the calls that one request has in flight. */
+    static final int CALLS_MAX = 16;
+
+    private static final String BY_DURATION = "by_duration:";
+
+    private final KafkaServices services;
+    private final KafkaRights rights;
+    private final String group;
+    private final DataPlane plane;
+
+    ShareQueues(KafkaServices services, KafkaRights rights, String group) {
+        this.services = services;
+        this.rights = rights;
+        this.group = group;
+        this.plane = services.dataPlane();
+    }
+
+    /**
+     * Returns the partitions in which each group has a queue, in the order of their topics and
+     * indexes. It visits every topic.
+     */
+    static SortedMap<String, List<TopicMetadata>> partitionsByGroup(ClusterMetadata view) {
+        var byGroup = new TreeMap<String, List<TopicMetadata>>();
+        for (TopicMetadata topic : KafkaTopics.all(view)) {
+            for (TopicMetadata partition : view.partitionsOf(topic.name())) {
+                GroupTopic.namesIn(view, partition.id())
+                        .forEach(
+                                name ->
+                                        byGroup.computeIfAbsent(name, first -> new ArrayList<>())
+                                                .add(partition));
+            }
+        }
+        return byGroup;
+    }
+
+    static List<TopicMetadata> partitionsOf(ClusterMetadata view, String group) {
+        return KafkaTopics.all(view).stream()
+                .flatMap(topic -> view.partitionsOf(topic.name()).stream())
+                .filter(partition -> WorkQueue.find(view, partition, group).isPresent())
+                .toList();
+    }
+
+    static List<String> topicsOf(List<TopicMetadata> partitions) {
+        return partitions.stream().map(TopicMetadata::topicName).distinct().toList();
+    }
+
+    /**
+     * Runs a step for each partition. Those with index 0 go first, because later partitions inherit
+     * their groups.
+     */
+    static CompletionStage<?> firstPartitionsFirst(
+            List<TopicMetadata> partitions, Function<TopicMetadata, CompletionStage<Void>> step) {
+        Map<Boolean, List<TopicMetadata>> areFirst =
+                partitions.stream().collect(Collectors.partitioningBy(one -> one.partition() == 0));
+        var limit = new ConcurrencyLimit(CALLS_MAX);
+        return limit.each(areFirst.getOrDefault(true, List.of()), step)
+                .thenCompose(done -> limit.each(areFirst.getOrDefault(false, List.of()), step));
+    }
+
+    /**
+     * Creates a partition's queue if it is missing, and gives it the group's delivery limit if that
+     * is set.
+     */
+    CompletionStage<Void> prepare(TopicMetadata partition, ShareSettings settings) {
+        return translated(
+                report(partition)
+                        .thenCompose(
+                                found -> {
+                                    if (found.isEmpty()) {
+                                        return create(
+                                                partition,
+                                                settings,
+                                                () ->
+                                                        startOf(
+                                                                StoredTopic.of(partition),
+                                                                settings.start()));
+                                    }
+                                    GroupReport queue = found.get();
+                                    int wanted =
+                                            settings.deliveriesMax().orElse(queue.maxDeliveries());
+                                    // Whoever has set the config was allowed to change the queue.
+                                    return wanted == queue.maxDeliveries()
+                                            ? CompletableFuture.completedStage(null)
+                                            : plane.queues()
+                                                    .configure(
+                                                            StoredTopic.of(partition),
+                                                            group,
+                                                            new GroupSettings(
+                                                                    wanted,
+                                                                    queue.deadLetterTopic()),
+                                                            new CursorPosition(
+                                                                    queue.segment(),
+                                                                    queue.offset()),
+                                                            rights.chargedUser());
+                                }));
+    }
+
+    private CompletionStage<CursorPosition> startOf(StoredTopic partition, String reset) {
+        if (reset.startsWith(BY_DURATION)) {
+            long nowMillis = services.plane().clock().latestMillis();
+            long seconds =
+                    Math.min(
+                            nowMillis / 1_000,
+                            Duration.parse(reset.substring(BY_DURATION.length())).toSeconds());
+            return plane.placeAt(partition, nowMillis - 1_000 * seconds);
+        }
+        return placeOf(partition, reset.equals("earliest") ? 0 : Long.MAX_VALUE);
+    }
+
+    /** Returns the place of an offset, or of the nearest one that the partition has. */
+    private CompletionStage<CursorPosition> placeOf(StoredTopic partition, long offset) {
+        return plane.offsets(partition)
+                .thenCompose(
+                        range ->
+                                plane.locate(
+                                        partition,
+                                        Math.max(range.start(), Math.min(range.end(), offset))));
+    }
+
+    private CompletionStage<Void> create(
+            TopicMetadata partition,
+            ShareSettings settings,
+            Supplier<CompletionStage<CursorPosition>> start) {
+        String topic = partition.topicName();
+        String letters = DeadLetterRights.defaultOf(topic, group);
+        if (!TopicName.isLegal(letters)) {
+            throw new InvalidRequestException(
+                    "the names of topic %s and group %s are too long for a dead-letter topic; create the queue with 'walrus group create --dead-letters'"
+                            .formatted(topic, group));
+        }
+        int deliveriesMax =
+                settings.deliveriesMax()
+                        .orElse(ShareGroupConfig.SHARE_GROUP_DELIVERY_COUNT_LIMIT_DEFAULT);
+        require(new GroupCommand.Set(topic, group, 1, 0, deliveriesMax, letters));
+        DeadLetterRights.refusal(rights.gate(), services.metadata().view(), topic, group, letters)
+                .ifPresent(
+                        why -> {
+                            throw new TopicAuthorizationException(why);
+                        });
+        return start.get()
+                .thenCompose(
+                        place ->
+                                plane.queues()
+                                        .configure(
+                                                StoredTopic.of(partition),
+                                                group,
+                                                new GroupSettings(deliveriesMax, letters),
+                                                place,
+                                                rights.chargedUser()));
+    }
+
+    /** Makes a partition's queue continue at an offset, and creates it there if it is missing. */
+    CompletionStage<Void> move(TopicMetadata partition, long offset, ShareSettings settings) {
+        StoredTopic stored = StoredTopic.of(partition);
+        return translated(
+                report(partition)
+                        .thenCompose(
+                                found -> {
+                                    if (found.isEmpty()) {
+                                        return create(
+                                                partition, settings, () -> placeOf(stored, offset));
+                                    }
+                                    require(
+                                            new GroupCommand.Move(
+                                                    partition.topicName(), group, 1, 0));
+                                    return placeOf(stored, offset)
+                                            .thenCompose(
+                                                    place ->
+                                                            plane.queues()
+                                                                    .move(stored, group, place));
+                                }));
+    }
+
+    /** Deletes the queues of some partitions, unless the client lacks the right for any of them. */
+    CompletionStage<?> delete(List<TopicMetadata> partitions) {
+        return translated(
+                CompletableFuture.completedStage(partitions)
+                        .thenCompose(
+                                all -> {
+                                    topicsOf(all)
+                                            .forEach(
+                                                    topic ->
+                                                            require(
+                                                                    new GroupCommand.Delete(
+                                                                            topic, group)));
+                                    return firstPartitionsFirst(
+                                            all,
+                                            one ->
+                                                    unlessMissing(
+                                                                    plane.queues()
+                                                                            .delete(
+                                                                                    StoredTopic.of(
+                                                                                            one),
+                                                                                    group))
+                                                            .thenAccept(done -> {}));
+                                }));
+    }
+
+    /** The offset of a queue's first unfinished record, and the number of such records. */
+    record Progress(long offset, long lag) {}
+
+    CompletionStage<Optional<Progress>> progress(TopicMetadata partition) {
+        return translated(
+                report(partition)
+                        .thenCompose(
+                                found ->
+                                        found.isEmpty()
+                                                ? CompletableFuture.completedStage(
+                                                        Optional.<Progress>empty())
+                                                : progress(StoredTopic.of(partition), found.get())
+                                                        .thenApply(Optional::of)));
+    }
+
+    private CompletionStage<Progress> progress(StoredTopic partition, GroupReport queue) {
+        return plane.offsetOf(partition, new CursorPosition(queue.segment(), queue.offset()))
+                .exceptionallyCompose(
+                        failure ->
+                                Refusals.from(failure).code() == ErrorCode.GONE
+                                        ? plane.offsets(partition).thenApply(OffsetRange::start)
+                                        : CompletableFuture.failedStage(failure))
+                .thenApply(
+                        offset ->
+                                new Progress(
+                                        offset, queue.waiting() + queue.taken() + queue.overdue()));
+    }
+
+    private CompletionStage<Optional<GroupReport>> report(TopicMetadata partition) {
+        return unlessMissing(plane.group(StoredTopic.of(partition), group));
+    }
+
+    private static <T> CompletionStage<Optional<T>> unlessMissing(CompletionStage<T> call) {
+        return call.thenApply(Optional::ofNullable)
+                .exceptionallyCompose(
+                        failure ->
+                                Refusals.from(failure).code() == ErrorCode.NO_GROUP
+                                        ? CompletableFuture.completedStage(Optional.empty())
+                                        : CompletableFuture.failedStage(failure));
+    }
+
+    private void require(GroupCommand command) {
+        if (rights.gate().refusal(command).orElse(null) instanceof Reply.Err refusal) {
+            throw new TopicAuthorizationException(refusal.message());
+        }
+    }
+
+    private static <T> CompletionStage<T> translated(CompletionStage<T> call) {
+        return call.exceptionallyCompose(
+                failure ->
+                        CompletableFuture.failedStage(
+                                Errors.maybeUnwrapException(failure) instanceof ApiException refused
+                                        ? refused
+                                        : exceptionOf(Refusals.from(failure))));
+    }
+
+    private static ApiException exceptionOf(RefusedException refusal) {
+        Errors error =
+                switch (refusal.code()) {
+                    case NO_TOPIC -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
+                    case AT_LIMIT -> Errors.GROUP_MAX_SIZE_REACHED;
+                    case BAD_REQUEST, UNSUPPORTED -> Errors.INVALID_REQUEST;
+                    case GONE, DAMAGED, STORAGE_FULL, STORAGE_FAILED -> Errors.KAFKA_STORAGE_ERROR;
+                    default -> Errors.COORDINATOR_NOT_AVAILABLE;
+                };
+        return error.exception(refusal.message());
+    }
+}

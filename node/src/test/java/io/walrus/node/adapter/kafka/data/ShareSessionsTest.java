@@ -1,0 +1,292 @@
+package io.walrus.node.adapter.kafka.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.client.BlockingClient;
+import io.walrus.client.BlockingGroup;
+import io.walrus.client.TopicGroupOptions;
+import io.walrus.node.adapter.kafka.KafkaCluster;
+import io.walrus.node.adapter.kafka.RawKafkaClient;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData.AcknowledgementBatch;
+import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.ShareFetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ShareFetchResponse;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * The rules of share sessions, with requests that Kafka's consumer would not send, or not on
+ * demand.
+ */
+final class ShareSessionsTest {
+    @RegisterExtension
+    static final KafkaCluster NODE =
+            KafkaCluster.nodes(1).with(draft -> draft.memoryBytesMax = 16 << 20);
+
+    private static final AtomicInteger TOPICS = new AtomicInteger();
+    private static final String GROUP = "workers";
+    private static final int ACCEPT = 1;
+    private static final int RELEASE = 2;
+
+    private final BlockingClient walrus = NODE.walrus().blocking();
+    private final String topic = "topic-" + TOPICS.incrementAndGet();
+    private final BlockingGroup queue = walrus.group(topic, GROUP);
+
+    @ParameterizedTest
+    @CsvSource({
+        "1, 0, 1, INVALID_REQUEST",
+        "-1, 0, 1, INVALID_REQUEST",
+        "0, 2, 1 1, INVALID_REQUEST",
+        "0, 0, 9, INVALID_REQUEST",
+        "0, 0, 4, INVALID_REQUEST",
+        "0, 3, 1, INVALID_RECORD_STATE",
+        "0, 9223372036854775807, 1, INVALID_RECORD_STATE"
+    })
+    void refusedAcknowledgementChangesNothing(long first, long last, String types, Errors error)
+            throws IOException {
+        create(1, 3);
+        var session = new Session("a");
+        session.fetch(3);
+
+        int[] parsed = Stream.of(types.split(" ")).mapToInt(Integer::parseInt).toArray();
+        assertThat(session.acknowledge(first, last, parsed)).isEqualTo(error);
+
+        assertThat(queue.report().taken()).isEqualTo(3);
+        assertThat(session.acknowledge(0, 2, ACCEPT)).isEqualTo(Errors.NONE);
+        assertThat(queue.report().taken()).isZero();
+    }
+
+    @Test
+    void requestOutsideItsSessionIsRefused() throws IOException {
+        create(1, 1);
+        var session = new Session("a");
+        assertThat(session.errorOf(session.request(0).setShareSessionEpoch(1)))
+                .isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
+        assertThat(session.errorOf(session.request(0, batch(0, 0, ACCEPT)).setShareSessionEpoch(0)))
+                .isEqualTo(Errors.INVALID_REQUEST);
+        assertThat(session.errorOf(session.request(0).setMemberId(null)))
+                .isEqualTo(Errors.INVALID_REQUEST);
+        assertThat(session.errorOf(session.request(0).setGroupId("g".repeat(65))))
+                .isEqualTo(Errors.INVALID_GROUP_ID);
+        assertThat(session.errorOf(session.request(0).setShareSessionEpoch(0)))
+                .isEqualTo(Errors.NONE);
+        assertThat(session.errorOf(session.request(0).setShareSessionEpoch(2)))
+                .isEqualTo(Errors.INVALID_SHARE_SESSION_EPOCH);
+    }
+
+    @Test
+    void redeliveriesArriveInTheOrderOfTheirOffsets() throws IOException {
+        create(1, 4);
+        var session = new Session("a");
+        session.fetch(3);
+        session.acknowledge(2, 2, RELEASE);
+        session.acknowledge(0, 0, 0);
+
+        PartitionData again = session.fetch(3).get(0);
+
+        assertThat(offsetsIn(again)).containsExactly(0L, 2L, 3L);
+        assertThat(again.acquiredRecords())
+                .map(one -> one.firstOffset() + "-" + one.lastOffset() + " " + one.deliveryCount())
+                .containsExactly("0-0 2", "2-2 2", "3-3 1");
+    }
+
+    @Test
+    void fetchFromManyPartitionsKeepsItsLimitAndServesAll() throws IOException {
+        create(12, 2);
+        var session = new Session("a");
+        var served = new ArrayList<Integer>();
+
+        while (served.size() < 24) {
+            List<Integer> partitions =
+                    session.fetch(2).stream()
+                            .flatMap(
+                                    one ->
+                                            offsetsIn(one).stream()
+                                                    .map(offset -> one.partitionIndex()))
+                            .toList();
+            assertThat(partitions).hasSizeBetween(1, 2);
+            served.addAll(partitions);
+        }
+
+        assertThat(queue.report().taken()).isEqualTo(24);
+        assertThat(queue.report().redelivered()).isZero();
+    }
+
+    @Test
+    void waitingFetchGetsARecordFromAnyPartition() throws IOException {
+        create(3, 0);
+        var session = new Session("a");
+        session.client.send(session.request(1), 2);
+        await().until(() -> queue.report().lastTakeMillis() != null);
+
+        walrus.put(topic + "@2", Buffer.buffer("news"));
+
+        assertThat(partitionsOf(session.client.receive(ShareFetchResponseData.class)))
+                .filteredOn(one -> !offsetsIn(one).isEmpty())
+                .map(PartitionData::partitionIndex)
+                .containsExactly(2);
+    }
+
+    @Test
+    void lostConnectionGivesItsRecordsBack() throws IOException {
+        create(1, 2);
+        var lost = new Session("a");
+        lost.fetch(2);
+
+        lost.client.close();
+
+        assertThat(new Session("b").fetch(2).get(0).acquiredRecords())
+                .map(one -> (int) one.deliveryCount())
+                .containsExactly(2);
+    }
+
+    @Test
+    void receiptOfADeletedQueueDoesNotTouchItsSuccessor() throws IOException {
+        create(1, 1);
+        var old = new Session("a");
+        old.fetch(1);
+        queue.delete();
+        queue.create(new TopicGroupOptions());
+        new Session("b").fetch(1);
+
+        assertThat(old.acknowledge(0, 0, ACCEPT)).isEqualTo(Errors.INVALID_RECORD_STATE);
+        assertThat(queue.report().taken()).isOne();
+    }
+
+    @Test
+    void consumerWithoutRoomTakesNothingAndBlocksNobody() throws IOException {
+        create(1, 2_000);
+        walrus.put(topic, Buffer.buffer("one more"));
+        var full = new Session("a");
+        assertThat(offsetsIn(full.fetch(2_000).get(0))).hasSize(2_000);
+
+        assertThat(offsetsIn(full.fetch(1).get(0))).isEmpty();
+        assertThat(offsetsIn(new Session("b").fetch(1).get(0))).containsExactly(2_000L);
+    }
+
+    @Test
+    void sessionBeyondTheMemoryIsRefusedAndKeepsNone() throws IOException {
+        create(1, 0);
+        var greedy = new Session("a");
+        ShareFetchRequestData huge = greedy.request(0).setMaxWaitMs(0);
+        FetchTopic unknown = new FetchTopic().setTopicId(new Uuid(1, 1));
+        IntStream.range(0, 5_000)
+                .forEach(
+                        index ->
+                                unknown.partitions()
+                                        .add(new FetchPartition().setPartitionIndex(index)));
+        huge.topics().add(unknown);
+
+        assertThat(greedy.errorOf(huge)).isEqualTo(Errors.SHARE_SESSION_LIMIT_REACHED);
+        var modest = new Session("b");
+        assertThat(modest.errorOf(modest.request(0))).isEqualTo(Errors.NONE);
+    }
+
+    private void create(int partitions, int entriesEach) {
+        walrus.setPartitions(topic, partitions);
+        queue.create(new TopicGroupOptions());
+        for (int index = 0; entriesEach > 0 && index < partitions; index++) {
+            walrus.appendBatch(
+                    topic + "@" + index, Collections.nCopies(entriesEach, Buffer.buffer("entry")));
+        }
+    }
+
+    private static AcknowledgementBatch batch(long first, long last, int... types) {
+        return new AcknowledgementBatch()
+                .setFirstOffset(first)
+                .setLastOffset(last)
+                .setAcknowledgeTypes(IntStream.of(types).mapToObj(type -> (byte) type).toList());
+    }
+
+    private static List<PartitionData> partitionsOf(ShareFetchResponseData reply) {
+        assertThat(Errors.forCode(reply.errorCode())).isEqualTo(Errors.NONE);
+        return reply.responses().iterator().next().partitions();
+    }
+
+    private static List<Long> offsetsIn(PartitionData partition) {
+        var offsets = new ArrayList<Long>();
+        ShareFetchResponse.recordsOrFail(partition)
+                .records()
+                .forEach(record -> offsets.add(record.offset()));
+        return offsets;
+    }
+
+    /** A session with all partitions of the test's topic. It acknowledges in partition 0. */
+    private final class Session {
+        final RawKafkaClient client = NODE.connect(1);
+        private final String member;
+        private final MetadataResponseData.MetadataResponseTopic described;
+        private int epoch;
+
+        Session(String member) throws IOException {
+            this.member = topic + member;
+            var metadata =
+                    new MetadataRequestData()
+                            .setTopics(
+                                    List.of(
+                                            new MetadataRequestData.MetadataRequestTopic()
+                                                    .setName(topic)));
+            this.described =
+                    client.call(metadata, 12, MetadataResponseData.class)
+                            .topics()
+                            .iterator()
+                            .next();
+        }
+
+        /** The wait is shorter than a lock, so a record that arrives has been given back. */
+        ShareFetchRequestData request(int recordsMax, AcknowledgementBatch... batches) {
+            var named = new FetchTopic().setTopicId(described.topicId());
+            for (int index = 0; index < described.partitions().size(); index++) {
+                named.partitions()
+                        .add(
+                                new FetchPartition()
+                                        .setPartitionIndex(index)
+                                        .setAcknowledgementBatches(
+                                                index == 0 ? List.of(batches) : List.of()));
+            }
+            var request =
+                    new ShareFetchRequestData()
+                            .setGroupId(GROUP)
+                            .setMemberId(member)
+                            .setShareSessionEpoch(epoch++)
+                            .setMaxRecords(recordsMax)
+                            .setMaxWaitMs(20_000);
+            request.topics().add(named);
+            return request;
+        }
+
+        List<PartitionData> fetch(int recordsMax) throws IOException {
+            return partitionsOf(client.call(request(recordsMax), 2, ShareFetchResponseData.class));
+        }
+
+        Errors acknowledge(long first, long last, int... types) throws IOException {
+            ShareFetchResponseData reply =
+                    client.call(
+                            request(0, batch(first, last, types)), 2, ShareFetchResponseData.class);
+            return Errors.forCode(partitionsOf(reply).get(0).acknowledgeErrorCode());
+        }
+
+        Errors errorOf(ShareFetchRequestData request) throws IOException {
+            return Errors.forCode(
+                    client.call(request, 2, ShareFetchResponseData.class).errorCode());
+        }
+    }
+}

@@ -1,0 +1,365 @@
+package io.walrus.node.adapter.kafka.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import io.walrus.client.BlockingClient;
+import io.walrus.client.BlockingGroup;
+import io.walrus.client.TakeOptions;
+import io.walrus.client.TakenEntry;
+import io.walrus.client.TopicGroupOptions;
+import io.walrus.node.adapter.kafka.KafkaCluster;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.TopicRecord;
+import io.walrus.report.GroupReport;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.ListGroupsOptions;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.ShareGroupDescription;
+import org.apache.kafka.clients.admin.SharePartitionOffsetInfo;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ShareConsumer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.apache.kafka.common.errors.GroupNotEmptyException;
+import org.apache.kafka.common.errors.InvalidGroupIdException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Kafka's share consumer and admin client, against three nodes. Each test has its own topic, and a
+ * group of the same name.
+ */
+@Tag("slow")
+final class ShareGroupsTest {
+    @RegisterExtension static final KafkaCluster CLUSTER = KafkaCluster.nodes(3);
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final String MODE = "share.acknowledgement.mode";
+
+    private final Admin admin = CLUSTER.admin();
+    private final BlockingClient walrus = CLUSTER.walrus().blocking();
+
+    @Test
+    void consumersShareSeveralTopicsAndPartitionsFromTheirEnd() throws Exception {
+        walrus.setPartitions("mail", 6);
+        topicWith("post", "too early");
+        var first = CLUSTER.shareConsumer("mail", "mail", "max.poll.records", 7);
+        var second = CLUSTER.shareConsumer("mail", "mail");
+        first.subscribe(List.of("mail", "post"));
+        var received = new ArrayList<ConsumerRecord<String, String>>();
+        until(() -> queuesOf("mail").size() == 7, received, first, second);
+
+        var producer = CLUSTER.producer("compression.type", "lz4");
+        for (int i = 0; i < 300; i++) {
+            var record =
+                    new ProducerRecord<>(
+                            i % 10 == 0 ? "post" : "mail",
+                            null,
+                            1_000L + i,
+                            "key " + i,
+                            "value " + i);
+            record.headers().add("n", new byte[] {(byte) i});
+            var unused = producer.send(record);
+        }
+        producer.flush();
+        until(() -> received.size() >= 300 && lagOf("mail") == 0, received, first, second);
+
+        assertThat(received)
+                .extracting(
+                        ConsumerRecord::key,
+                        ConsumerRecord::value,
+                        ConsumerRecord::timestamp,
+                        one -> one.headers().lastHeader("n").value()[0],
+                        ConsumerRecord::deliveryCount)
+                .containsExactlyInAnyOrderElementsOf(
+                        IntStream.range(0, 300)
+                                .mapToObj(
+                                        i ->
+                                                tuple(
+                                                        "key " + i,
+                                                        "value " + i,
+                                                        1_000L + i,
+                                                        (byte) i,
+                                                        Optional.of((short) 1)))
+                                .toList());
+        GroupReport queue = walrus.group("mail", "mail").report();
+        assertThat(queue.maxDeliveries()).isEqualTo(5);
+        assertThat(queue.deadLetterTopic()).isEqualTo("mail.mail.dead");
+    }
+
+    @Test
+    void releasedRecordIsRedeliveredAndRejectedOneIsADeadLetterThatCanBeRedriven()
+            throws Exception {
+        BlockingGroup queue =
+                queueWith("jobs", new TopicGroupOptions(), "accept", "release", "reject", "renew");
+        var consumer = CLUSTER.shareConsumer("jobs", "jobs", MODE, "explicit");
+
+        take(consumer, 4)
+                .forEach(
+                        one ->
+                                consumer.acknowledge(
+                                        one,
+                                        AcknowledgeType.valueOf(
+                                                one.value().toUpperCase(Locale.ROOT))));
+        assertThat(consumer.commitSync().values()).containsExactly(Optional.empty());
+        assertThat(queue.report().deadLetters()).isOne();
+        assertThat(CLUSTER.consume("jobs.jobs.dead", 1).get(0).value())
+                .contains("rejected by a share consumer")
+                .endsWith("\nreject");
+
+        assertThat(queue.redrive()).isOne();
+        assertThat(accept(consumer, 3))
+                .extracting(
+                        ConsumerRecord::offset,
+                        ConsumerRecord::value,
+                        one -> one.deliveryCount().orElseThrow().intValue())
+                .containsExactlyInAnyOrder(
+                        tuple(1L, "release", 2), tuple(2L, "reject", 1), tuple(3L, "renew", 1));
+        assertThat(lagOf("jobs")).isZero();
+    }
+
+    @Test
+    void configsSetTheStartTheLockAndTheDeliveryLimit() throws Exception {
+        topicWith("poison", "crashes its consumer");
+        configure(
+                "poison",
+                Map.of(
+                        "share.auto.offset.reset",
+                        "by_duration:PT1H",
+                        "share.delivery.count.limit",
+                        "2",
+                        "share.record.lock.duration.ms",
+                        "45000"));
+
+        for (short delivery = 1; delivery <= 2; delivery++) {
+            var consumer = CLUSTER.shareConsumer("poison", "poison", MODE, "explicit");
+            assertThat(take(consumer, 1).get(0).deliveryCount()).contains(delivery);
+            assertThat(consumer.acquisitionLockTimeoutMs()).contains(45_000);
+            consumer.close();
+        }
+
+        await().atMost(PATIENCE)
+                .until(() -> walrus.group("poison", "poison").report().deadLetters() == 1);
+    }
+
+    @Test
+    void nativeWorkerAndShareConsumerKeepTheOrderOfAKeyAndItsDelays() {
+        BlockingGroup queue = queueWith("keyed", new TopicGroupOptions().setOrderedByKey(true));
+        walrus.appendRecords(
+                "keyed",
+                List.of(
+                        TopicRecord.of("a", "a1"), TopicRecord.of("a", "a2"),
+                        TopicRecord.of("later", "delayed")
+                                        .withNotBefore(Instant.now().plusSeconds(3_600)),
+                                TopicRecord.of("b", "b1")));
+        List<TakenEntry> taken = queue.take(new TakeOptions().setEntriesMax(1));
+        var consumer = CLUSTER.shareConsumer("keyed", "keyed", MODE, "explicit");
+
+        assertThat(accept(consumer, 1)).extracting(ConsumerRecord::value).containsExactly("b1");
+        queue.acknowledge(taken);
+        assertThat(accept(consumer, 1)).extracting(ConsumerRecord::value).containsExactly("a2");
+        assertThat(queue.report().delayed()).isOne();
+    }
+
+    @Test
+    void abortedRecordsAreSkipped() throws Exception {
+        queueWith("ledger", new TopicGroupOptions());
+        var producer = CLUSTER.producer("transactional.id", "ledger");
+        producer.initTransactions();
+        for (String value : List.of("first", "aborted", "last")) {
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>("ledger", value)).get();
+            if (value.equals("aborted")) {
+                producer.abortTransaction();
+            } else {
+                producer.commitTransaction();
+            }
+        }
+
+        assertThat(accept(CLUSTER.shareConsumer("ledger", "ledger", MODE, "explicit"), 2))
+                .extracting(ConsumerRecord::offset, ConsumerRecord::value)
+                .containsExactly(tuple(0L, "first"), tuple(4L, "last"));
+    }
+
+    @Test
+    void rolloversRedeliverNothing() {
+        queueWith("rolling", new TopicGroupOptions());
+        var consumer = CLUSTER.shareConsumer("rolling", "rolling", "metadata.max.age.ms", 10);
+        var received = new ArrayList<ConsumerRecord<String, String>>();
+
+        for (int i = 1; i <= 6; i++) {
+            int count = i;
+            walrus.appendRecord("rolling", TopicRecord.of(null, "value " + i));
+            until(() -> received.size() >= count, received, consumer);
+            KafkaCluster.await(CLUSTER.walrus().send(new Command.Roll("rolling")));
+        }
+        until(() -> lagOf("rolling") == 0, received, consumer);
+
+        assertThat(received)
+                .extracting(ConsumerRecord::offset)
+                .containsExactly(0L, 1L, 2L, 3L, 4L, 5L);
+        assertThat(
+                        Set.copyOf(
+                                KafkaCluster.await(CLUSTER.walrus().topicState("rolling"))
+                                        .segmentLeaders()
+                                        .values()))
+                .hasSize(1);
+    }
+
+    @Test
+    void adminClientListsDescribesMovesAndDeletesAQueue() throws Exception {
+        queueWith("tasks", new TopicGroupOptions(), "zero", "one", "two");
+        var partition = new TopicPartition("tasks", 0);
+        assertThat(listed()).containsEntry("tasks", Optional.of(GroupState.EMPTY));
+        assertThat(admin.listGroups(ListGroupsOptions.forConsumerGroups()).all().get()).isEmpty();
+
+        var consumer =
+                CLUSTER.shareConsumer("tasks", "tasks", MODE, "explicit", "client.id", "worker");
+        accept(consumer, 3);
+        ShareGroupDescription described =
+                admin.describeShareGroups(List.of("tasks")).all().get().values().iterator().next();
+        assertThat(described.members())
+                .extracting(
+                        member -> member.clientId(),
+                        member -> member.assignment().topicPartitions())
+                .containsExactly(tuple("worker", Set.of(partition)));
+        assertThat(listed()).containsEntry("tasks", Optional.of(GroupState.STABLE));
+        assertThatThrownBy(
+                        () ->
+                                admin.alterShareGroupOffsets("tasks", Map.of(partition, 1L))
+                                        .all()
+                                        .get())
+                .hasCauseInstanceOf(GroupNotEmptyException.class);
+        assertThatThrownBy(() -> admin.deleteShareGroups(List.of("tasks")).all().get())
+                .hasCauseInstanceOf(GroupNotEmptyException.class);
+        consumer.close();
+
+        admin.alterShareGroupOffsets("tasks", Map.of(partition, 1L)).all().get();
+        assertThat(queuesOf("tasks").values())
+                .extracting(SharePartitionOffsetInfo::startOffset, SharePartitionOffsetInfo::lag)
+                .containsExactly(tuple(1L, Optional.of(2L)));
+
+        admin.deleteShareGroupOffsets("tasks", Set.of("tasks")).all().get();
+        assertThat(queuesOf("tasks")).isEmpty();
+
+        admin.alterShareGroupOffsets("tasks", Map.of(partition, 2L)).all().get();
+        assertThat(lagOf("tasks")).isOne();
+        admin.deleteShareGroups(List.of("tasks")).all().get();
+        assertThatThrownBy(() -> admin.describeShareGroups(List.of("tasks")).all().get())
+                .hasCauseInstanceOf(GroupIdNotFoundException.class);
+    }
+
+    @Test
+    void groupIdThatNoQueueCanHaveIsRefusedWithTheRule() {
+        var consumer = CLUSTER.shareConsumer("my workers", "mail");
+
+        assertThatThrownBy(() -> take(consumer, 1))
+                .isInstanceOf(InvalidGroupIdException.class)
+                .hasMessageContaining("must be 1 to 64 letters");
+    }
+
+    private void topicWith(String topic, String... values) {
+        walrus.register(topic);
+        Stream.of(values).forEach(value -> walrus.appendRecord(topic, TopicRecord.of(null, value)));
+    }
+
+    private BlockingGroup queueWith(String name, TopicGroupOptions options, String... values) {
+        topicWith(name, values);
+        BlockingGroup queue = walrus.group(name, name);
+        queue.create(options);
+
+        return queue;
+    }
+
+    private void configure(String group, Map<String, String> configs) throws Exception {
+        List<AlterConfigOp> changes =
+                configs.entrySet().stream()
+                        .map(
+                                one ->
+                                        new AlterConfigOp(
+                                                new ConfigEntry(one.getKey(), one.getValue()),
+                                                AlterConfigOp.OpType.SET))
+                        .toList();
+        admin.incrementalAlterConfigs(
+                        Map.of(new ConfigResource(ConfigResource.Type.GROUP, group), changes))
+                .all()
+                .get();
+    }
+
+    private Map<String, Optional<GroupState>> listed() throws Exception {
+        return admin.listGroups(ListGroupsOptions.forShareGroups()).all().get().stream()
+                .collect(Collectors.toMap(GroupListing::groupId, GroupListing::groupState));
+    }
+
+    private Map<TopicPartition, SharePartitionOffsetInfo> queuesOf(String group) throws Exception {
+        return admin.listShareGroupOffsets(Map.of(group, new ListShareGroupOffsetsSpec()))
+                .partitionsToOffsetInfo(group)
+                .get();
+    }
+
+    private long lagOf(String group) throws Exception {
+        return queuesOf(group).values().stream().mapToLong(one -> one.lag().orElseThrow()).sum();
+    }
+
+    /** Returns the next records, which must all arrive in one poll. */
+    private static List<ConsumerRecord<String, String>> take(
+            ShareConsumer<String, String> consumer, int count) {
+        var records = new ArrayList<ConsumerRecord<String, String>>();
+        until(() -> !records.isEmpty(), records, consumer);
+        assertThat(records).hasSize(count);
+        return records;
+    }
+
+    private static List<ConsumerRecord<String, String>> accept(
+            ShareConsumer<String, String> consumer, int count) {
+        var accepted = new ArrayList<ConsumerRecord<String, String>>();
+        while (accepted.size() < count) {
+            var records = new ArrayList<ConsumerRecord<String, String>>();
+            until(() -> !records.isEmpty(), records, consumer);
+            records.forEach(consumer::acknowledge);
+            assertThat(consumer.commitSync().values()).containsOnly(Optional.empty());
+            accepted.addAll(records);
+        }
+        return accepted;
+    }
+
+    @SafeVarargs
+    private static void until(
+            Callable<Boolean> condition,
+            List<ConsumerRecord<String, String>> received,
+            ShareConsumer<String, String>... consumers) {
+        await().atMost(PATIENCE)
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(1))
+                .until(
+                        () -> {
+                            for (ShareConsumer<String, String> consumer : consumers) {
+                                consumer.poll(Duration.ofMillis(20)).forEach(received::add);
+                            }
+                            return condition.call();
+                        });
+    }
+}
