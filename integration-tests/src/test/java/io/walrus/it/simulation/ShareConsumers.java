@@ -181,6 +181,11 @@ final class ShareConsumers {
                     : acknowledge(decisions);
         }
 
+        /** Fetches through the present connection, like a consumer with outdated metadata. */
+        Future<?> pollFormerLeader() {
+            return fetch(Map.of());
+        }
+
         private Future<?> fetch(Map<Long, Byte> decisions) {
             var partition = new FetchPartition();
             decisions.forEach(

@@ -63,6 +63,27 @@ final class ShareSimulationTest {
     }
 
     @Test
+    void consumerThatArrivesAfterARolloverGetsRecordsOnlyFromTheNewLeader() {
+        Script.run(
+                new Timeline(1, Seeds.trace()),
+                3,
+                script -> {
+                    Clients clients = script.clients;
+                    var group = new ShareConsumers(clients);
+                    ShareConsumers.Consumer consumer = group.join(() -> ACCEPT);
+                    clients.await(append(clients));
+                    clients.insist(new Command.Roll(TOPIC));
+                    clients.time.runFor(500);
+
+                    clients.await(consumer.pollFormerLeader());
+                    assertThat(group.delivered).isEmpty();
+                    finish(clients, consumer::poll);
+                    assertThat(group.delivered).hasSize(1);
+                    group.disconnect();
+                });
+    }
+
+    @Test
     void confirmedRejectionSurvivesAPowerCutOfEveryNode() {
         var time = new Timeline(1, Seeds.trace());
         Script.run(

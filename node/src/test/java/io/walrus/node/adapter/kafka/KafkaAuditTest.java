@@ -51,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 final class KafkaAuditTest {
     private static final String HARMLESS =
-            "(Describe|List|Sasl|ConsumerGroup|Add.*ToTxn).*|ApiVersions|Metadata|Produce|Fetch|OffsetFetch|OffsetForLeaderEpoch|FindCoordinator|JoinGroup|SyncGroup|Heartbeat|CreateTopics|ElectLeaders|EndTxn|TxnOffsetCommit";
+            "(Describe|List|Sasl|ConsumerGroup|Share|Add.*ToTxn).*|ApiVersions|Metadata|Produce|Fetch|OffsetFetch|OffsetForLeaderEpoch|FindCoordinator|JoinGroup|SyncGroup|Heartbeat|CreateTopics|ElectLeaders|EndTxn|TxnOffsetCommit";
     private static final String OF_ACCESS_ADMIN =
             "CreateAcls|DeleteAcls|AlterUserScramCredentials|AlterClientQuotas";
 

@@ -63,6 +63,8 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -191,6 +193,30 @@ class KafkaConnectionTest {
         second.reply().complete(KafkaReply.NONE);
         assertThat(second.request().data(FetchRequestData.class).maxBytes())
                 .isEqualTo(KafkaRequest.NO_RECORDS);
+    }
+
+    @Test
+    void shareFetchAboveTheQuotaMayTakeNoRecords() throws Exception {
+        limit(AccessPolicy.CONSUME_RATE, 16_000);
+        var topic = new ShareFetchResponseData.ShareFetchableTopicResponse();
+        topic.partitions()
+                .add(new ShareFetchResponseData.PartitionData().setRecords(records(200_000)));
+        var large = new ShareFetchResponseData();
+        large.responses().add(topic);
+        RawKafkaClient client = connect();
+        client.send(new ShareFetchRequestData(), 1);
+        Call first = nextCall();
+        assertThat(first.request().data(ShareFetchRequestData.class).maxBytes()).isEqualTo(2_000);
+        first.reply().complete(KafkaReply.of(large));
+        assertThat(client.receive(ShareFetchResponseData.class).throttleTimeMs()).isEqualTo(1_000);
+
+        client.send(new ShareFetchRequestData(), 1);
+        until(() -> quotas.isThrottled(Identity.ANONYMOUS));
+        letTheEventLoopRun();
+        clock.advance(KafkaThrottle.FETCH_HOLD_MILLIS);
+        Call second = nextCall();
+        second.reply().complete(KafkaReply.NONE);
+        assertThat(second.request().data(ShareFetchRequestData.class).maxBytes()).isNotPositive();
     }
 
     private void limit(String name, double rate) {
@@ -562,6 +588,7 @@ class KafkaConnectionTest {
                         List.of(
                                 new KafkaApi(ApiKeys.PRODUCE, 0, PRODUCE, handler),
                                 new KafkaApi(ApiKeys.FETCH, 4, FETCH, handler),
+                                new KafkaApi(ApiKeys.SHARE_FETCH, 1, 1, handler),
                                 new KafkaApi(
                                         ApiKeys.SYNC_GROUP, 0, 0, KafkaApi.Kind.COMMAND, handler),
                                 new KafkaApi(

@@ -160,6 +160,8 @@ final class ShareAcknowledgements {
                             }
                             if (type == RENEW) {
                                 session.restore(key, renewed(some));
+                            } else {
+                                session.release(some);
                             }
                             return late.isEmpty()
                                     ? ApiError.NONE
@@ -194,7 +196,7 @@ final class ShareAcknowledgements {
     }
 
     /**
-     * Consumers repeat an acknowledgement after a storage error, but drop it after
+     * Consumers repeat a ShareAcknowledge after a storage error, but drop it after
      * NOT_LEADER_OR_FOLLOWER.
      */
     private static ApiError errorOf(RefusedException refusal) {

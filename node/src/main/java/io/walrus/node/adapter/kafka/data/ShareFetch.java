@@ -57,8 +57,9 @@ import org.apache.kafka.common.requests.ApiError;
  * waiting, and the reply includes those of the attempts that are in flight. Whatever is taken is
  * either sent or given back.
  *
- * <p>The node asks each queue's coordinator, so it never redirects a consumer. Any thread may call;
- * the lock guards the results.
+ * <p>The node asks each queue's coordinator, so it redirects a consumer only while that holds no
+ * records of the partition. Any thread may call; the lock guards the results, and is taken before
+ * the session's.
  */
 final class ShareFetch {
     private static final int ATTEMPTS_MAX = 8;
@@ -70,6 +71,9 @@ final class ShareFetch {
      * this much.
      */
     private static final int PAUSE_MILLIS = 500;
+
+    /** How long a reply that has records waits for the other attempts. */
+    private static final int GRACE_MILLIS = 1_000;
 
     private record Source(PartitionId key, TopicMetadata partition, WorkQueue queue) {}
 
@@ -85,6 +89,8 @@ final class ShareFetch {
     private final Requester requester;
     private final Reservation replyMemory;
     private final Map<PartitionId, PartitionData> results = new LinkedHashMap<>();
+
+    private volatile boolean hasReplied;
 
     /** Completes once there is a reason to reply. */
     private final CompletableFuture<Void> hasNews = new CompletableFuture<>();
@@ -102,7 +108,7 @@ final class ShareFetch {
         this.queues = services.dataPlane().queues();
         this.requester =
                 Requester.of(
-                        () -> request.isConnected() && !session.isClosed(),
+                        () -> !hasReplied && request.isConnected() && !session.isClosed(),
                         request.rights()::chargedUser,
                         request.requester()::awaitStore);
         this.replyMemory =
@@ -157,10 +163,31 @@ final class ShareFetch {
                         Math.max(0, data.maxWaitMs()),
                         sources.size() < keys.size() ? PAUSE_MILLIS : WAIT_MILLIS_MAX);
         var turns = new ConcurrencyLimit(attempts);
-        return Stages.each(
-                sources,
-                source ->
-                        await(source, millisMax, () -> turns.run(() -> attempt(source, portion))));
+        CompletionStage<?> ended =
+                Stages.each(
+                        sources,
+                        source ->
+                                await(
+                                        source,
+                                        millisMax,
+                                        () -> turns.run(() -> attempt(source, portion))));
+        return sources.size() > 1 ? orSoonAfterNews(ended) : ended;
+    }
+
+    /** An attempt may be waiting for a failover, or for the memory that this reply has taken. */
+    private CompletionStage<Boolean> orSoonAfterNews(CompletionStage<?> ended) {
+        var first = new CompletableFuture<Boolean>();
+        var unusedEnd = ended.whenComplete((done, failure) -> first.complete(true));
+        var unusedNews =
+                hasNews.thenRun(
+                        () -> {
+                            Runnable cancel =
+                                    services.scheduler()
+                                            .scheduleTimeout(
+                                                    GRACE_MILLIS, () -> first.complete(true));
+                            var unused = first.thenRun(cancel);
+                        });
+        return first;
     }
 
     /**
@@ -173,6 +200,12 @@ final class ShareFetch {
             partition = find(services, request, key);
         } catch (ApiException refused) {
             fail(key, ApiError.fromThrowable(refused));
+            return Optional.empty();
+        }
+        // Only the leader can pin the partition. This consumer has no acknowledgements to drop.
+        if (!session.holdsAny(key)
+                && new Partitions(services, request).isLedByOtherBroker(partition)) {
+            fail(key, new ApiError(Errors.NOT_LEADER_OR_FOLLOWER));
             return Optional.empty();
         }
         Optional<WorkQueue> queue =
@@ -188,6 +221,12 @@ final class ShareFetch {
             return CompletableFuture.completedStage(true);
         }
         return queues.await(source.queue(), millisMax, requester, attempt, hasNews)
+                // If the node has too many waiting takes, the consumer polls instead.
+                .exceptionallyCompose(
+                        failure ->
+                                Refusals.from(failure).code() == ErrorCode.BUSY
+                                        ? attempt.get()
+                                        : CompletableFuture.failedStage(failure))
                 .handle(
                         (entries, failure) -> {
                             RefusedException refusal =
@@ -244,10 +283,10 @@ final class ShareFetch {
         int unknown =
                 (int) held.stream().filter(one -> one.offset() == StoredRecord.NO_OFFSET).count();
         List<Held> sent = isAllowed ? held.subList(unknown, held.size()) : List.of();
-        boolean isKept = session.hold(source.key(), new Holding(source.queue(), sent), reserved);
-        giveBack(source, isKept ? held.subList(0, held.size() - sent.size()) : held);
-        if (isKept && !sent.isEmpty()) {
-            send(source, sent, stored.tailMap(0L, true));
+        boolean isSent = send(source, sent, stored.tailMap(0L, true), reserved);
+        giveBack(source, isSent ? held.subList(0, unknown) : held);
+        if (isSent) {
+            hasNews.complete(null);
         }
     }
 
@@ -280,14 +319,18 @@ final class ShareFetch {
                         source.queue(), unsent.stream().map(explained).toList(), delayMillis);
     }
 
-    private void send(Source source, List<Held> held, NavigableMap<Long, Buffer> stored) {
+    /** Uses the session's reservation, and returns whether the reply has got any records. */
+    private synchronized boolean send(
+            Source source, List<Held> offered, NavigableMap<Long, Buffer> stored, int reserved) {
+        List<Held> held = hasReplied ? List.of() : offered;
+        if (!session.hold(source.key(), new Holding(source.queue(), held), reserved)
+                || held.isEmpty()) {
+            return false;
+        }
         MemoryRecords records = FetchedRecords.of(source.partition(), stored);
         replyMemory.add(records.sizeInBytes());
-        List<AcquiredRecords> acquired = rangesOf(held);
-        synchronized (this) {
-            resultOf(source.key()).setRecords(records).setAcquiredRecords(acquired);
-        }
-        hasNews.complete(null);
+        resultOf(source.key()).setRecords(records).setAcquiredRecords(rangesOf(held));
+        return true;
     }
 
     private static List<AcquiredRecords> rangesOf(List<Held> held) {
@@ -330,7 +373,9 @@ final class ShareFetch {
     }
 
     private synchronized void fail(PartitionId key, ApiError error) {
-        resultOf(key).setErrorCode(error.error().code()).setErrorMessage(error.message());
+        if (!hasReplied) {
+            resultOf(key).setErrorCode(error.error().code()).setErrorMessage(error.message());
+        }
     }
 
     private PartitionData resultOf(PartitionId key) {
@@ -343,6 +388,7 @@ final class ShareFetch {
     }
 
     synchronized ShareFetchResponseData reply() {
+        hasReplied = true;
         var reply = new ShareFetchResponseData().setAcquisitionLockTimeoutMs(settings.holdMillis());
         results.forEach(
                 (key, result) -> {

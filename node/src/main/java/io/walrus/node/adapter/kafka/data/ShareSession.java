@@ -184,7 +184,7 @@ final class ShareSession {
 
     /**
      * Removes the records in some ranges of offsets. Throws Kafka's exception, and removes none,
-     * unless it has all of them.
+     * unless it has all of them. They keep their memory until {@link #restore} or {@link #release}.
      */
     synchronized Holding remove(PartitionId key, List<ShareAcknowledgements.Range> ranges) {
         Source source = sources.get(key);
@@ -203,7 +203,6 @@ final class ShareSession {
             }
         }
         records.forEach(one -> source.held.remove(one.offset()));
-        discharge((long) RECORD_BYTES * records.size());
         return new Holding(source.queue, records);
     }
 
@@ -213,14 +212,23 @@ final class ShareSession {
      */
     synchronized void restore(PartitionId key, Holding removed) {
         Source source = sources.get(key);
-        if (source == null || !removed.queue().equals(source.queue)) {
-            return;
-        }
         for (Held one : removed.records()) {
-            if (!source.held.containsKey(one.offset()) && tryCharge(RECORD_BYTES)) {
-                source.held.put(one.offset(), one);
+            if (source == null
+                    || !removed.queue().equals(source.queue)
+                    || source.held.putIfAbsent(one.offset(), one) != null) {
+                discharge(RECORD_BYTES);
             }
         }
+    }
+
+    /** Frees the memory of removed records that the consumer no longer holds. */
+    synchronized void release(Holding removed) {
+        discharge((long) RECORD_BYTES * removed.records().size());
+    }
+
+    synchronized boolean holdsAny(PartitionId key) {
+        Source source = sources.get(key);
+        return source != null && !source.held.isEmpty();
     }
 
     synchronized boolean isClosed() {

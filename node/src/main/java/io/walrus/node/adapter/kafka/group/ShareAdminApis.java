@@ -48,7 +48,10 @@ final class ShareAdminApis {
         this.consumerGroups = consumerGroups;
     }
 
-    /** Lists the groups of both kinds that this node coordinates. */
+    /**
+     * Lists the groups of both kinds that this node coordinates. Share groups without members are
+     * listed only if the request names their type.
+     */
     CompletionStage<ListGroupsResponseData> list(KafkaRequest request) {
         var data = request.data(ListGroupsRequestData.class);
         return consumerGroups
@@ -86,20 +89,21 @@ final class ShareAdminApis {
     private CompletionStage<List<ListedGroup>> listShareGroups(KafkaRequest request) {
         ClusterMetadata view = services.metadata().view();
         SortedMap<String, List<TopicMetadata>> queues = ShareQueues.partitionsByGroup(view);
+        // A script that deletes all empty groups must not reach the queues of native workers.
+        Set<String> wanted =
+                request.data(ListGroupsRequestData.class).typesFilter().isEmpty()
+                        ? Set.of()
+                        : queues.keySet();
         if (!CoordinatorTopic.KAFKA_OFFSETS.existsIn(view)) {
             boolean isFirst = services.brokers(request).all(view).get(0).id() == services.nodeId();
             return CompletableFuture.completedStage(
-                    listed(
-                            request,
-                            queues,
-                            isFirst ? queues.keySet() : Set.of(),
-                            Optional.empty()));
+                    listed(request, queues, isFirst ? wanted : Set.of(), Optional.empty()));
         }
         return coordinators
                 .runAll(
                         shard -> {
                             var names = new TreeSet<>(shard.shareMembers().names());
-                            queues.keySet().stream()
+                            wanted.stream()
                                     .filter(name -> CoordinatorTopic.indexOf(name) == shard.index())
                                     .forEach(names::add);
                             return shard.confirm(

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +36,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.protocol.Errors;
@@ -125,20 +127,22 @@ final class ShareQueues {
                                     GroupReport queue = found.get();
                                     int wanted =
                                             settings.deliveriesMax().orElse(queue.maxDeliveries());
-                                    // Whoever has set the config was allowed to change the queue.
-                                    return wanted == queue.maxDeliveries()
-                                            ? CompletableFuture.completedStage(null)
-                                            : plane.queues()
-                                                    .configure(
-                                                            StoredTopic.of(partition),
-                                                            group,
-                                                            new GroupSettings(
-                                                                    wanted,
-                                                                    queue.deadLetterTopic()),
-                                                            new CursorPosition(
-                                                                    queue.segment(),
-                                                                    queue.offset()),
-                                                            rights.chargedUser());
+                                    if (wanted == queue.maxDeliveries()) {
+                                        return CompletableFuture.completedStage(null);
+                                    }
+                                    if (!rights.mayRead(partition.topicName())) {
+                                        throw new TopicAuthorizationException(
+                                                Set.of(partition.topicName()));
+                                    }
+                                    return plane.queues()
+                                            .configure(
+                                                    StoredTopic.of(partition),
+                                                    group,
+                                                    new GroupSettings(
+                                                            wanted, queue.deadLetterTopic()),
+                                                    new CursorPosition(
+                                                            queue.segment(), queue.offset()),
+                                                    rights.chargedUser());
                                 }));
     }
 
@@ -210,6 +214,7 @@ final class ShareQueues {
                                     require(
                                             new GroupCommand.Move(
                                                     partition.topicName(), group, 1, 0));
+                                    requireIdle(found.get());
                                     return placeOf(stored, offset)
                                             .thenCompose(
                                                     place ->
@@ -218,7 +223,10 @@ final class ShareQueues {
                                 }));
     }
 
-    /** Deletes the queues of some partitions, unless the client lacks the right for any of them. */
+    /**
+     * Deletes the queues of some partitions, unless any of them is in use, or the client lacks the
+     * right.
+     */
     CompletionStage<?> delete(List<TopicMetadata> partitions) {
         return translated(
                 CompletableFuture.completedStage(partitions)
@@ -230,17 +238,39 @@ final class ShareQueues {
                                                             require(
                                                                     new GroupCommand.Delete(
                                                                             topic, group)));
-                                    return firstPartitionsFirst(
-                                            all,
-                                            one ->
-                                                    unlessMissing(
-                                                                    plane.queues()
-                                                                            .delete(
-                                                                                    StoredTopic.of(
-                                                                                            one),
-                                                                                    group))
-                                                            .thenAccept(done -> {}));
-                                }));
+                                    return new ConcurrencyLimit(CALLS_MAX)
+                                            .each(
+                                                    all,
+                                                    one ->
+                                                            report(one)
+                                                                    .thenAccept(
+                                                                            found ->
+                                                                                    found.ifPresent(
+                                                                                            this
+                                                                                                    ::requireIdle)));
+                                })
+                        .thenCompose(
+                                idle ->
+                                        firstPartitionsFirst(
+                                                partitions,
+                                                one ->
+                                                        unlessMissing(
+                                                                        plane.queues()
+                                                                                .delete(
+                                                                                        StoredTopic
+                                                                                                .of(
+                                                                                                        one),
+                                                                                        group))
+                                                                .thenAccept(done -> {}))));
+    }
+
+    /** Native workers are not members, and a new coordinator does not know the consumers yet. */
+    private void requireIdle(GroupReport queue) {
+        if (queue.taken() > 0) {
+            throw new GroupNotEmptyException(
+                    "workers of group %s hold %d records of %s; stop them, and wait until the locks have expired"
+                            .formatted(group, queue.taken(), queue.topic()));
+        }
     }
 
     /** The offset of a queue's first unfinished record, and the number of such records. */

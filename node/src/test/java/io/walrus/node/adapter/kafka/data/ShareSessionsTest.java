@@ -131,6 +131,24 @@ final class ShareSessionsTest {
     }
 
     @Test
+    void largeRecordsOfManyPartitionsArriveThoughOneReplyCannotHoldThem() throws IOException {
+        create(8, 0);
+        for (int index = 0; index < 8; index++) {
+            walrus.put(topic + "@" + index, Buffer.buffer(new byte[900_000]));
+            walrus.put(topic + "@" + index, Buffer.buffer(new byte[900_000]));
+        }
+        var session = new Session("a");
+
+        long received = 0;
+        while (received < 16) {
+            received += session.fetch(8).stream().mapToLong(one -> offsetsIn(one).size()).sum();
+        }
+
+        assertThat(queue.report().taken()).isEqualTo(16);
+        assertThat(queue.report().redelivered()).isZero();
+    }
+
+    @Test
     void waitingFetchGetsARecordFromAnyPartition() throws IOException {
         create(3, 0);
         var session = new Session("a");

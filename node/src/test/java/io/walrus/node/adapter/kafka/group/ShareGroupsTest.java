@@ -273,6 +273,27 @@ final class ShareGroupsTest {
     }
 
     @Test
+    void queueOfNativeWorkersIsSafeFromKafkasCleanUp() throws Exception {
+        BlockingGroup queue = queueWith("busy", new TopicGroupOptions(), "work");
+        queue.take(new TakeOptions());
+
+        assertThat(admin.listGroups().all().get())
+                .map(GroupListing::groupId)
+                .doesNotContain("busy");
+        Map<TopicPartition, Long> end = Map.of(new TopicPartition("busy", 0), 1L);
+        assertThat(
+                        List.of(
+                                admin.deleteConsumerGroups(List.of("busy")).all(),
+                                admin.deleteShareGroupOffsets("busy", Set.of("busy")).all(),
+                                admin.alterShareGroupOffsets("busy", end).all()))
+                .allSatisfy(
+                        change ->
+                                assertThatThrownBy(change::get)
+                                        .hasCauseInstanceOf(GroupNotEmptyException.class));
+        assertThat(queue.report().taken()).isOne();
+    }
+
+    @Test
     void groupIdThatNoQueueCanHaveIsRefusedWithTheRule() {
         var consumer = CLUSTER.shareConsumer("my workers", "mail");
 
