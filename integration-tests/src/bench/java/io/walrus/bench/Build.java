@@ -84,7 +84,15 @@ public record Build(String name, Path jar) {
 
     /** Returns true if the jar contains this package, which shows that it has a feature. */
     public boolean hasPackage(String name) {
-        String prefix = name.replace('.', '/') + '/';
+        return hasEntry(name.replace('.', '/') + '/');
+    }
+
+    /** Returns true if the jar contains this class, for a feature that has no package. */
+    public boolean hasClass(String name) {
+        return hasEntry(name.replace('.', '/') + ".class");
+    }
+
+    private boolean hasEntry(String prefix) {
         try (ZipFile zip = new ZipFile(jar.toFile())) {
             return zip.stream().anyMatch(entry -> entry.getName().startsWith(prefix));
         } catch (IOException unreadable) {

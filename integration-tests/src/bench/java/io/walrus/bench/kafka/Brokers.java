@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -158,11 +159,21 @@ final class Brokers implements AutoCloseable {
         }
     }
 
-    /** The transaction log gets the same replicas and durability as the topics. */
+    /** The transaction log and the share state get the replicas and durability of the topics. */
     private ProcessBuilder kafka(int node, Path data) {
         List<String> settings = new ArrayList<>();
         settings.add("transaction.state.log.replication.factor=" + nodes);
         settings.add("transaction.state.log.min.isr=" + (nodes / 2 + 1));
+        settings.add("share.coordinator.state.topic.replication.factor=" + nodes);
+        settings.add("share.coordinator.state.topic.min.isr=" + (nodes / 2 + 1));
+        // Kafka limits the locks of a partition, and Walrus those of a consumer. With Kafka's
+        // default of 2,000, only four consumers could hold a full poll.
+        settings.add("group.share.partition.max.record.locks=10000");
+        settings.add("group.share.max.partition.max.record.locks=10000");
+        // Joining is not measured, but would take five seconds in every run.
+        settings.add("group.share.heartbeat.interval.ms=500");
+        settings.add("group.share.min.heartbeat.interval.ms=500");
+        settings.add("group.share.assignment.interval.ms=0");
         if (isDurable) {
             settings.add("log.flush.interval.messages=1");
         }
@@ -212,6 +223,17 @@ final class Brokers implements AutoCloseable {
         return Arrays.stream(ports).mapToObj(port -> "127.0.0.1:" + port).collect(joining(","));
     }
 
+    /** Returns a client's config with one setting, followed by properties of the form K=V. */
+    Map<String, Object> clientConfig(String name, String value, List<String> properties) {
+        Map<String, Object> config =
+                new HashMap<>(Map.of("bootstrap.servers", addresses(), name, value));
+        for (String property : properties) {
+            String[] parts = property.split("=", 2);
+            config.put(parts[0], parts[1]);
+        }
+        return config;
+    }
+
     /**
      * Creates a topic on all nodes, and returns once each partition has acknowledged one record.
      */
@@ -237,16 +259,38 @@ final class Brokers implements AutoCloseable {
 
     void configure(String topic, Map<String, String> settings)
             throws ExecutionException, InterruptedException {
+        configure(new ConfigResource(ConfigResource.Type.TOPIC, topic), settings);
+    }
+
+    void configureGroup(String group, Map<String, String> settings)
+            throws ExecutionException, InterruptedException {
+        configure(new ConfigResource(ConfigResource.Type.GROUP, group), settings);
+    }
+
+    private void configure(ConfigResource resource, Map<String, String> settings)
+            throws ExecutionException, InterruptedException {
         List<AlterConfigOp> changes = new ArrayList<>();
         settings.forEach(
                 (name, value) ->
                         changes.add(
                                 new AlterConfigOp(
                                         new ConfigEntry(name, value), AlterConfigOp.OpType.SET)));
-        admin.incrementalAlterConfigs(
-                        Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), changes))
-                .all()
-                .get();
+        admin.incrementalAlterConfigs(Map.of(resource, changes)).all().get();
+    }
+
+    /** Fails if Kafka should sync, but does not sync the topic that stores acknowledgements. */
+    void checkShareStateSyncs() throws ExecutionException, InterruptedException, IOException {
+        if (kind != Kind.KAFKA || !isDurable) {
+            return;
+        }
+        var state = new ConfigResource(ConfigResource.Type.TOPIC, "__share_group_state");
+        for (Config config : admin.describeConfigs(List.of(state)).all().get().values()) {
+            String interval = config.get("flush.messages").value();
+            if (!interval.equals("1")) {
+                throw new IOException(
+                        "expected flush.messages=1 for " + state.name() + ", got " + interval);
+            }
+        }
     }
 
     /** Returns the size of the topic's largest replica, as DescribeLogDirs reports it. */

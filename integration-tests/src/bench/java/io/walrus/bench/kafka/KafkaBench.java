@@ -273,11 +273,58 @@ public final class KafkaBench {
         if (measures.stream().anyMatch(small::contains)) {
             commitSmallTransactions(brokers, workload, isMeasured);
         }
+        if (measures.contains(Measure.SHARE_RATE)) {
+            processBacklog(brokers, workload, isMeasured);
+        }
+        if (measures.contains(Measure.SHARE_P50) || measures.contains(Measure.SHARE_P99)) {
+            deliverToShareConsumer(brokers, workload, isMeasured);
+        }
         if (LimitedLink.isInUse()) {
             transferOverLink(brokers, workload, isMeasured);
-        } else if (!small.containsAll(measures)) {
+        } else if (measures.stream()
+                .anyMatch(measure -> !small.contains(measure) && !measure.usesShareGroup())) {
             produceAndConsume(brokers, workload, isMeasured);
         }
+    }
+
+    /** Every run has the same backlog. Large batches let a Kafka that syncs store it in seconds. */
+    private void processBacklog(Brokers brokers, Workload workload, boolean isMeasured)
+            throws Exception {
+        long records = Math.max(ShareGroup.BACKLOG_RECORDS_MIN, recordsMax());
+        String topic = brokers.createTopic(workload.partitions(), Map.of());
+        tools.produce(brokers, topic, workload.codec(), records, "batch.size=131072");
+        brokers.syncDisk();
+        long serverNanos = brokers.cpuNanos();
+        try (ShareGroup group = new ShareGroup(brokers, topic, options)) {
+            double rate = group.recordsPerSecond(records + workload.partitions());
+            String note =
+                    String.format(
+                            Locale.ROOT,
+                            ", CPU per record: %.2f µs in the server",
+                            (brokers.cpuNanos() - serverNanos) / 1000.0 / records);
+            brokers.checkShareStateSyncs();
+            if (isMeasured) {
+                report(brokers, Measure.SHARE_RATE, workload, rate, note);
+            }
+        }
+        brokers.deleteTopic(topic);
+    }
+
+    private void deliverToShareConsumer(Brokers brokers, Workload workload, boolean isMeasured)
+            throws Exception {
+        String topic = brokers.createTopic(workload.partitions(), Map.of());
+        try (ShareGroup group = new ShareGroup(brokers, topic, options)) {
+            Histogram micros = group.deliveryMicros();
+            brokers.checkShareStateSyncs();
+            if (isMeasured) {
+                String note = ", of " + micros.getTotalCount() + " records";
+                double p50 = (double) micros.getValueAtPercentile(50);
+                double p99 = (double) micros.getValueAtPercentile(99);
+                report(brokers, Measure.SHARE_P50, workload, p50, note);
+                report(brokers, Measure.SHARE_P99, workload, p99, note);
+            }
+        }
+        brokers.deleteTopic(topic);
     }
 
     /** Every run has the same size, so that connecting and joining weigh the same in each. */

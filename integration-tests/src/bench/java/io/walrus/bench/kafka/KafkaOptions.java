@@ -126,9 +126,14 @@ final class KafkaOptions {
 
     /** Returns false if the system lacks a feature that the row needs. */
     boolean canRun(Brokers.Kind system, KafkaRow row) {
+        if (!Build.isBaseline(system.label())) {
+            return true;
+        }
+        if (row.measure().usesShareGroup()) {
+            return system.build().hasClass("io.walrus.node.adapter.kafka.data.ShareFetch");
+        }
         // Transactions, compression and compaction belong to the same release.
-        return !Build.isBaseline(system.label())
-                || !(row.measure().isTransactional() || row.measure().isOfSealedData())
+        return !(row.measure().isTransactional() || row.measure().isOfSealedData())
                 || system.build().hasPackage("io.walrus.cli.transaction");
     }
 

@@ -29,6 +29,9 @@ record KafkaRow(Measure measure, Workload workload) {
         TXN_P99("txn-p99-%4$s-n%1$d", "µs", 1),
         TXN_PRODUCE("txn-produce-%4$s-n%1$d", "records/s", Double.NaN),
         TXN_SHARE("txn-share-%4$s-n%1$d", "% of the rate without", Double.NaN),
+        SHARE_RATE("share-rate-%4$s", "records/s", 1.2),
+        SHARE_P50("share-p50-%4$s", "µs", 1),
+        SHARE_P99("share-p99-%4$s", "µs", 1),
         START("start-n%d", "ms", 0.5),
         FIRST_START("first-start-n%d", "ms", Double.NaN),
         MEMORY_IDLE("memory-idle-n%d", "MiB per node", 0.5),
@@ -68,6 +71,10 @@ record KafkaRow(Measure measure, Workload workload) {
 
         boolean isTransactional() {
             return nameFormat.startsWith("txn-");
+        }
+
+        boolean usesShareGroup() {
+            return nameFormat.startsWith("share-");
         }
 
         boolean needsNewServers() {
@@ -140,6 +147,10 @@ record KafkaRow(Measure measure, Workload workload) {
                         rows.add(new KafkaRow(measure, new Workload(nodes, 1, "none", isDurable)));
                     }
                 }
+            } else if (measure.usesShareGroup()) {
+                for (boolean isDurable : List.of(true, false)) {
+                    rows.add(new KafkaRow(measure, new Workload(1, 1, "none", isDurable)));
+                }
             }
         }
         return rows;
@@ -164,6 +175,9 @@ record KafkaRow(Measure measure, Workload workload) {
     double target() {
         if (measure == Measure.CPU_PRODUCE && !workload.codec().equals("none")) {
             return 0.8;
+        }
+        if (measure == Measure.SHARE_RATE && workload.isDurable()) {
+            return 3;
         }
         boolean mustLead =
                 measure == Measure.CONSUME

@@ -3,9 +3,7 @@ package io.walrus.bench.kafka;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -37,16 +35,13 @@ final class Transactions implements AutoCloseable {
         record = new ProducerRecord<>(topic, event.getBytes(UTF_8));
         producer =
                 new KafkaProducer<>(
-                        config(brokers, "transactional.id", topic, options.producerProperties),
+                        brokers.clientConfig("transactional.id", topic, options.producerProperties),
                         new ByteArraySerializer(),
                         new ByteArraySerializer());
         consumer =
                 new KafkaConsumer<>(
-                        config(
-                                brokers,
-                                "isolation.level",
-                                "read_committed",
-                                options.consumerProperties),
+                        brokers.clientConfig(
+                                "isolation.level", "read_committed", options.consumerProperties),
                         new ByteArrayDeserializer(),
                         new ByteArrayDeserializer());
         TopicPartition partition = new TopicPartition(topic, 0);
@@ -112,17 +107,6 @@ final class Transactions implements AutoCloseable {
             throw new IllegalStateException(
                     "expected " + expected + " committed records, got " + count);
         }
-    }
-
-    private static Map<String, Object> config(
-            Brokers brokers, String name, String value, List<String> properties) {
-        Map<String, Object> config =
-                new HashMap<>(Map.of("bootstrap.servers", brokers.addresses(), name, value));
-        for (String property : properties) {
-            String[] parts = property.split("=", 2);
-            config.put(parts[0], parts[1]);
-        }
-        return config;
     }
 
     @Override

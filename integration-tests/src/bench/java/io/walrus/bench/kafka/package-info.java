@@ -17,6 +17,11 @@
  *       waiting {@code read_committed} consumer has them. {@code txn-produce} commits every 100 ms,
  *       and {@code txn-share} compares that with the preceding run without transactions. Kafka's
  *       transaction log is replicated and synced like the topic.
+ *   <li>{@code share-rate} has eight share consumers process a backlog of {@code --mib-max} in one
+ *       partition, which was produced in batches of 128 KiB. It counts the acknowledgements that
+ *       the server has confirmed, between the first and the last tenth. {@code share-p50} and
+ *       {@code share-p99} run from sending a record until one waiting share consumer has it, and
+ *       the next is sent 2 ms later. Kafka's share state is synced like the topic.
  *   <li>{@code start} runs from launching the nodes on empty directories, through creating a topic,
  *       to the first acknowledged record. {@code first-start} lacks Walrus's class-data archive.
  *   <li>{@code memory-idle} is the resident memory after that record, and {@code memory-busy} after

@@ -1,0 +1,244 @@
+package io.walrus.bench.kafka;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.HdrHistogram.Histogram;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of a new share group on a topic with one partition. Its consumers have Kafka's default
+ * settings, so each poll accepts the records of the previous one. A run fails unless every record
+ * is delivered once, and the server confirms its acknowledgement.
+ */
+final class ShareGroup implements AutoCloseable {
+    /** Enough for every consumer to get a full poll within the first tenth, which is not timed. */
+    static final long BACKLOG_RECORDS_MIN = 50_000;
+
+    private static final int CONSUMERS = 8;
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+    private static final long TIMEOUT_SECONDS = 120;
+
+    /** The time that a consumer gets to send its next fetch, before the next record is produced. */
+    private static final long PAUSE_MILLIS = 2;
+
+    /** What a consumer does after each poll that returned records. */
+    private interface Handler {
+        void onRecords() throws InterruptedException;
+    }
+
+    /** Completes with the time at which this many records were acknowledged. */
+    private record Milestone(long records, CompletableFuture<Long> nanos) {}
+
+    private final Brokers brokers;
+    private final String topic;
+    private final KafkaOptions options;
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final List<Future<?>> consumers = new ArrayList<>();
+    private final AtomicLong deliveries = new AtomicLong();
+    private volatile boolean isStopping;
+
+    // The lock of this object guards the following fields, which all consumers update.
+    private final BitSet acknowledged = new BitSet();
+    private final List<Milestone> milestones = new ArrayList<>();
+    private long acknowledgedCount;
+    private @Nullable Exception failure;
+
+    /** The group has the name of the topic, and starts at its first record. */
+    ShareGroup(Brokers brokers, String topic, KafkaOptions options)
+            throws ExecutionException, InterruptedException {
+        this.brokers = brokers;
+        this.topic = topic;
+        this.options = options;
+        brokers.configureGroup(topic, Map.of("share.auto.offset.reset", "earliest"));
+    }
+
+    /**
+     * Has eight consumers process the topic, and returns the acknowledged records per second.
+     *
+     * <p>The first tenth is not timed, because the consumers are joining. Nor is the last, because
+     * the final acknowledgements are confirmed by fetches that wait for more records.
+     */
+    double recordsPerSecond(long records) throws Exception {
+        long tenth = records / 10;
+        Future<Long> start = timeOf(tenth);
+        Future<Long> end = timeOf(records - tenth);
+        CountDownLatch joined = new CountDownLatch(CONSUMERS);
+        for (int i = 0; i < CONSUMERS; i++) {
+            startConsumer(awaitingOthers(joined));
+        }
+        finish(records);
+        return (records - 2 * tenth) * 1e9 / (end.get() - start.get());
+    }
+
+    /** Keeps the first consumers from draining the topic before the last one has any records. */
+    private static Handler awaitingOthers(CountDownLatch joined) {
+        return () -> {
+            joined.countDown();
+            if (!joined.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                throw new IllegalStateException(joined.getCount() + " consumers got no records");
+            }
+        };
+    }
+
+    /** Sends one record at a time, and returns the times until a waiting consumer has each. */
+    Histogram deliveryMicros() throws Exception {
+        BlockingQueue<Long> arrivals = new LinkedBlockingQueue<>();
+        startConsumer(() -> arrivals.add(System.nanoTime()));
+        String event = PerfTools.orderEvent(new Random(1), options.recordBytes);
+        var record = new ProducerRecord<byte[], byte[]>(topic, event.getBytes(UTF_8));
+        Histogram micros = new Histogram(3);
+        // Brokers.createTopic has written the first record, and the second connects the producer.
+        long untimed = 2;
+        next(arrivals);
+        try (var producer =
+                new KafkaProducer<>(
+                        brokers.clientConfig("linger.ms", "0", options.producerProperties),
+                        new ByteArraySerializer(),
+                        new ByteArraySerializer())) {
+            producer.send(record).get();
+            next(arrivals);
+            long start = System.nanoTime();
+            do {
+                Thread.sleep(PAUSE_MILLIS);
+                long sent = System.nanoTime();
+                producer.send(record).get();
+                micros.recordValue((next(arrivals) - sent) / 1000);
+            } while (System.nanoTime() - start < options.seconds * 1e9);
+        }
+        finish(untimed + micros.getTotalCount());
+        return micros;
+    }
+
+    private long next(BlockingQueue<Long> arrivals) throws IOException, InterruptedException {
+        Long nanos = arrivals.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        if (nanos == null) {
+            throw incomplete(deliveries.get() + 1);
+        }
+        return nanos;
+    }
+
+    private void startConsumer(Handler handler) {
+        consumers.add(threads.submit(() -> consume(handler)));
+    }
+
+    private void consume(Handler handler) {
+        try (var consumer =
+                new KafkaShareConsumer<>(
+                        brokers.clientConfig("group.id", topic, options.consumerProperties),
+                        new ByteArrayDeserializer(),
+                        new ByteArrayDeserializer())) {
+            consumer.setAcknowledgementCommitCallback(this::onAcknowledged);
+            consumer.subscribe(List.of(topic));
+            while (!isStopping) {
+                int count = consumer.poll(POLL_TIMEOUT).count();
+                if (count > 0) {
+                    deliveries.addAndGet(count);
+                    handler.onRecords();
+                }
+            }
+        } catch (InterruptedException | RuntimeException stopped) {
+            fail(stopped);
+        }
+    }
+
+    private synchronized void onAcknowledged(
+            Map<TopicIdPartition, Set<Long>> offsets, @Nullable Exception refusal) {
+        if (refusal != null) {
+            fail(refusal);
+            return;
+        }
+        for (Set<Long> ofPartition : offsets.values()) {
+            ofPartition.forEach(offset -> acknowledged.set(Math.toIntExact(offset)));
+            acknowledgedCount += ofPartition.size();
+        }
+        completeMilestones();
+    }
+
+    private synchronized void fail(Exception cause) {
+        if (failure == null) {
+            failure = cause;
+        }
+        completeMilestones();
+    }
+
+    private synchronized Future<Long> timeOf(long records) {
+        var milestone = new Milestone(records, new CompletableFuture<>());
+        milestones.add(milestone);
+        completeMilestones();
+        return milestone.nanos();
+    }
+
+    private synchronized void completeMilestones() {
+        for (Milestone milestone : milestones) {
+            if (failure != null) {
+                milestone.nanos().completeExceptionally(failure);
+            } else if (acknowledgedCount >= milestone.records()) {
+                milestone.nanos().complete(System.nanoTime());
+            }
+        }
+    }
+
+    /** Waits for the last acknowledgement, stops the consumers, and checks every offset. */
+    private void finish(long records) throws IOException, ExecutionException, InterruptedException {
+        try {
+            timeOf(records).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } catch (TimeoutException stalled) {
+            throw incomplete(records);
+        }
+        isStopping = true;
+        for (Future<?> consumer : consumers) {
+            consumer.get();
+        }
+        if (!isComplete(records)) {
+            throw incomplete(records);
+        }
+    }
+
+    private synchronized boolean isComplete(long records) {
+        return failure == null
+                && deliveries.get() == records
+                && acknowledged.nextClearBit(0) == records;
+    }
+
+    private synchronized IOException incomplete(long records) {
+        return new IOException(
+                "expected %s to deliver and acknowledge %d records, got %d deliveries and %d acknowledged offsets"
+                        .formatted(
+                                brokers.kind.label(),
+                                records,
+                                deliveries.get(),
+                                acknowledged.cardinality()),
+                failure);
+    }
+
+    @Override
+    public void close() {
+        isStopping = true;
+        threads.shutdownNow();
+    }
+}
