@@ -15,6 +15,9 @@ from servers import USER, Cluster, Layout
 from shell import (SOURCES, TIMEOUT_SECONDS, attempt, background, eventually, expect, free_port, http_status, lines,
                    refusal, run, scratch)
 
+SHARE_CONSUMER = "consumer.ConsoleShareConsumer"
+SHARE_GROUP_TOOL = "consumer.group.ShareGroupCommand"
+
 
 class Kcat:
     """kcat has no admin commands, so these checks also cover automatic topic creation."""
@@ -106,6 +109,19 @@ class KafkaTools:
     def consume(self, cluster, topic, *options):
         return self.call(cluster, "consumer.ConsoleConsumer", "--topic", topic, "--from-beginning", *options).splitlines()
 
+    def configure_group(self, cluster, group, *arguments):
+        return self.call(cluster, "ConfigCommand", "--entity-type", "groups", "--entity-name", group, *arguments)
+
+    def share_group_tool(self, cluster, *arguments):
+        """Returns the rows of the tool's table, by the names of their columns."""
+        header, *rows = map(str.split, self.call(cluster, SHARE_GROUP_TOOL, *arguments).strip().splitlines())
+        return [dict(zip(header, row)) for row in rows]
+
+    def share_offsets(self, cluster, group):
+        """Returns the start offset and the lag of each partition."""
+        return [(row["START-OFFSET"], row["LAG"])
+                for row in self.share_group_tool(cluster, "--describe", "--group", group)]
+
     def call(self, cluster, tool, *arguments, stdin=""):
         return run(self.command(cluster, tool, *arguments), stdin=stdin)
 
@@ -125,8 +141,8 @@ class KafkaTools:
 
 class ConsoleTools(KafkaTools):
     def checks(self):
-        return [self.records, self.groups, self.consumer_protocol, self.admin, self.sasl, self.access,
-                self.transactions]
+        return [self.records, self.groups, self.consumer_protocol, self.share_groups, self.share_configs,
+                self.admin, self.sasl, self.access, self.transactions]
 
     def records(self, cluster, topic):
         self.create(cluster, topic, 1)
@@ -165,6 +181,68 @@ class ConsoleTools(KafkaTools):
 
     def consumer_protocol(self, cluster, topic):
         self.groups(cluster, topic, "consumer")
+
+    def share_groups(self, cluster, topic):
+        group = f"{topic}-workers"
+        consumer = [SHARE_CONSUMER, "--topic", topic, "--group", group]
+
+        def tool(*arguments):
+            return self.call(cluster, SHARE_GROUP_TOOL, *arguments)
+
+        def describe(view):
+            return self.share_group_tool(cluster, "--describe", "--group", group, view)
+
+        def reset(*target):
+            tool("--reset-offsets", "--group", group, "--topic", topic, *target, "--execute")
+
+        self.create(cluster, topic, 1)
+        self.produce(cluster, topic, range(150))
+        member = self.command(cluster, *consumer, "--command-property", "client.id=worker")
+        with background(member, "share-consumer") as (process, log):
+            # A new group starts at the end of the topic.
+            eventually(lambda: re.findall(r" (\d+) +\d+ *$", tool("--describe", "--group", group)), ["150"])
+            self.produce(cluster, topic, range(150, 400))
+            eventually(lambda: re.findall(r"^\d+$", log.read_text(), re.MULTILINE), [str(n) for n in range(150, 400)])
+            expect([(row["CLIENT-ID"], row["ASSIGNMENT"]) for row in describe("--members")], [("worker", f"{topic}:0")])
+            expect([group, "Stable"] in map(str.split, tool("--list", "--state").splitlines()), True)
+            refused = attempt(self.command(cluster, SHARE_GROUP_TOOL, "--delete", "--group", group))
+            assert "not EMPTY" in refused.stdout + refused.stderr, f"expected a refusal, got {refused}"
+            process.terminate()
+            process.wait(TIMEOUT_SECONDS)
+        # The coordinator's column has two words, so only the last two columns can be counted on.
+        expect(tool("--describe", "--group", group, "--state").split()[-2:], ["Empty", "0"])
+        expect(self.share_offsets(cluster, group), [("400", "0")])
+
+        reset("--to-earliest")
+        expect(self.share_offsets(cluster, group), [("0", "400")])
+        expect(self.call(cluster, *consumer, "--max-messages", 400).split(), [str(n) for n in range(400)])
+        tool("--delete-offsets", "--group", group, "--topic", topic)
+        expect(topic in tool("--describe", "--group", group).split(), False)
+        reset("--to-latest")
+        expect(self.share_offsets(cluster, group), [("400", "0")])
+        tool("--delete", "--group", group)
+        expect(group in tool("--list").split(), False)
+
+    def share_configs(self, cluster, topic):
+        """The group starts at the first record, and gives up on it after two deliveries."""
+        def read(*options):
+            return self.call(cluster, SHARE_CONSUMER, "--topic", topic, "--group", topic,
+                             "--formatter-property", "print.delivery=true", *options).splitlines()
+
+        settings = ["share.auto.offset.reset=earliest", "share.delivery.count.limit=2",
+                    "share.record.lock.duration.ms=45000"]
+        self.create(cluster, topic, 1)
+        self.produce(cluster, topic, ["released"])
+        self.configure_group(cluster, topic, "--alter", "--add-config", ",".join(settings))
+        described = self.configure_group(cluster, topic, "--describe")
+        expect(sorted(re.findall(r"^ +(share\.\S+) sensitive", described, re.MULTILINE)), settings)
+        refusal(self.command(cluster, "ConfigCommand", "--entity-type", "groups", "--entity-name", topic, "--alter",
+                             "--add-config", "share.delivery.count.limit=1"), re.compile("share.delivery.count.limit"))
+
+        expect(read("--release", "--max-messages", 2), ["Delivery:1\treleased", "Delivery:2\treleased"])
+        self.produce(cluster, topic, ["rejected"])
+        expect(read("--reject", "--max-messages", 1), ["Delivery:1\trejected"])
+        eventually(lambda: self.share_offsets(cluster, topic), [("2", "0")])
 
     def admin(self, cluster, topic):
         def offsets(time):
