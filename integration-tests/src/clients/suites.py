@@ -272,7 +272,7 @@ class Librdkafka(Suite):
 
 
 class LibrdkafkaShareGroups(Librdkafka):
-    """Without share groups, each of these tests waits for minutes before it fails, so they all run at once."""
+    """The tests of the share consumer. They spend most of their time waiting, so they all run at once."""
 
     concurrent_tests = 16
     share_groups = True
