@@ -10,6 +10,7 @@
     list                           prints the names of all topics and groups
     delete TOPIC GROUP             deletes both, or only the topic if the library cannot delete groups
     transaction TOPIC END          stores the records on standard input in a transaction; END is "commit" or "abort"
+    share TOPIC GROUP ACTION       runs the worker of share_group_checks.py, if the library has a share consumer
 
 Records are JSON lines. BOOTSTRAP, SASL_MECHANISM, SASL_USER and SASL_PASSWORD are in the environment.
 """

@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor, wait
 
 import install
 import suites
-from driver_checks import ConfluentKafka
+from driver_checks import ConfluentKafka, environment
 from servers import Cluster, Layout, Product, Server
 from shell import BUILD, SOURCES, TIMEOUT_SECONDS, Command, eventually, expect, free_port, run, scratch
 
@@ -53,7 +53,7 @@ class Pipeline:
         self.follower = self.launch("follower", [*self.sequences, "follow", self.bootstrap, "output"])
 
     def launch(self, label: str, command: Command) -> Server:
-        program = Server(f"{self.name}/{label}", command, ready="")
+        program = Server(f"{self.name}/{label}", command, ready="", environment=environment(Cluster(self.bootstrap)))
         self.running.enter_context(program.running)
         program.launch()
         self.programs.append(program)
@@ -73,15 +73,19 @@ class Pipeline:
     def lengths(self) -> collections.Counter[str]:
         return sequence_lengths(self.follower.output())
 
+    def progress(self) -> collections.Counter[str]:
+        """Returns a number for each key that must keep growing."""
+        return self.lengths()
+
     def await_progress(self, keys: int, when: str) -> None:
         """Waits until every sequence has grown three times, since earlier commits may still be on their way."""
         deadline = time.monotonic() + TIMEOUT_SECONDS
         for _ in range(3):
-            before = self.lengths()
-            while len(self.lengths() - before) < keys:
+            before = self.progress()
+            while len(self.progress() - before) < keys:
                 for program in self.programs:
                     assert program.is_running(), f"{program.name} ended {when}:\n{program.output()[-2000:]}"
-                assert time.monotonic() < deadline, (f"the output stopped at {dict(self.lengths())} {when}; "
+                assert time.monotonic() < deadline, (f"the output stopped at {dict(self.progress())} {when}; "
                                                      f"see {BUILD / 'logs' / self.name}")
                 time.sleep(0.3)
 

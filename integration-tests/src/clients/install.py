@@ -156,6 +156,11 @@ def flink() -> list[str]:
     return java_with("flink", pins("maven", "="))
 
 
+def spring() -> list[str]:
+    """Returns a java command for Spring Kafka, which brings its own version of Kafka's client."""
+    return java_with("spring", pins("maven", "="))
+
+
 def java_with(name: str, properties: list[str]) -> list[str]:
     require("mvn", f"Downloading the jars of {name}")
     pom = SOURCES / name / "pom.xml"

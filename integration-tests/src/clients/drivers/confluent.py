@@ -2,9 +2,12 @@
 
 import json
 import os
+import signal
 import sys
+import time
 
-from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, KafkaError, KafkaException, Producer, TopicPartition
+from confluent_kafka import (Consumer, ConsumerGroupTopicPartitions, KafkaError, KafkaException, Producer,
+                             ShareConsumer, TopicPartition)
 from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewPartitions, NewTopic,
                                    OffsetSpec)
 
@@ -109,6 +112,28 @@ def transaction(topic, end):
     {"commit": producer.commit_transaction, "abort": producer.abort_transaction}[end]()
 
 
+def share(topic, group, action):
+    def report(event, message):
+        print(event, time.time_ns() // 1000, message.partition(), message.offset(), text(message.value()), flush=True)
+
+    consumer = ShareConsumer(CONFIG | {"group.id": group, "share.acknowledgement.mode": "explicit"})
+    consumer.subscribe([topic])
+    while True:
+        messages = list(consumer.poll(1))
+        for message in messages:
+            if message.error():
+                raise KafkaException(message.error())
+            report("received", message)
+        if messages and action == "hold":
+            signal.pause()
+        for message in messages:
+            consumer.acknowledge(message)
+        confirmed = {where.partition for where, error in consumer.commit_sync().items() if error is None}
+        for message in messages:
+            if message.partition() in confirmed:
+                report("confirmed", message)
+
+
 COMMANDS = {"create": create, "produce": produce, "consume": consume, "change": change, "describe": describe,
-            "list": list_names, "delete": delete, "transaction": transaction}
+            "list": list_names, "delete": delete, "transaction": transaction, "share": share}
 COMMANDS[sys.argv[1]](*sys.argv[2:])

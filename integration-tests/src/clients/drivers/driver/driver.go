@@ -38,6 +38,11 @@ type Client interface {
 	Transaction(topic string, commit bool, records []Record)
 }
 
+// ShareClient is a library that also has a share consumer.
+type ShareClient interface {
+	Share(topic, group string, holds bool)
+}
+
 // Main runs the command in the program's arguments.
 func Main(client Client) {
 	log.SetFlags(0)
@@ -59,6 +64,8 @@ func Main(client Client) {
 		client.Delete(args[0], args[1])
 	case "transaction":
 		client.Transaction(args[0], args[1] == "commit", readRecords())
+	case "share":
+		client.(ShareClient).Share(args[0], args[1], args[2] == "hold")
 	default:
 		log.Fatalf("unknown command %s", os.Args[1])
 	}

@@ -3,8 +3,10 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"log"
 	"strings"
+	"sync"
 	"time"
 
 	. "drivers/driver"
@@ -140,4 +142,44 @@ func (franz) Transaction(topic string, commit bool, records []Record) {
 	Check(client.BeginTransaction())
 	send(client, topic, records)
 	Check(client.EndTransaction(ctx, kgo.TransactionEndTry(commit)))
+}
+
+func (franz) Share(topic, group string, holds bool) {
+	report := func(event string, r *kgo.Record) {
+		fmt.Println(event, time.Now().UnixMicro(), r.Partition, r.Offset, string(r.Value))
+	}
+	// The client reports the outcome for each partition, and may need several requests for one poll.
+	var succeeded, failed sync.Map
+	client := connect(kgo.ConsumeTopics(topic), kgo.ShareGroup(group),
+		kgo.ShareAckCallback(func(_ *kgo.Client, results kgo.ShareAckResults) {
+			for _, result := range results {
+				if result.Err == nil {
+					succeeded.Store(result.Partition, true)
+				} else {
+					log.Print(result.Err)
+					failed.Store(result.Partition, true)
+				}
+			}
+		}))
+	for {
+		fetches := client.PollFetches(ctx)
+		fetches.EachError(func(_ string, _ int32, err error) { log.Print(err) })
+		records := fetches.Records()
+		for _, r := range records {
+			report("received", r)
+		}
+		if holds && len(records) > 0 {
+			select {}
+		}
+		succeeded.Clear()
+		failed.Clear()
+		client.MarkAcks(kgo.AckAccept, records...)
+		Check(client.FlushAcks(ctx))
+		for _, r := range records {
+			_, hasSucceeded := succeeded.Load(r.Partition)
+			if _, hasFailed := failed.Load(r.Partition); hasSucceeded && !hasFailed {
+				report("confirmed", r)
+			}
+		}
+	}
 }
