@@ -18,7 +18,9 @@ from suite_checks import manual_section, plain
 LIST = SOURCES / "accepted-differences.ini"
 SEEDS = range(1, 9)
 SECONDS_PER_SEED_MAX = 300
-CHECKS = ("seeds", "node_down")
+# The checks that run once for each seed, with their program and its log.
+SEEDED = {"seeds": ("Sequence", "reference"), "share_groups": ("ShareSequence", "reference-share-groups")}
+CHECKS = (*SEEDED, "node_down")
 ANSWER_CHARS_MAX = 160
 
 # Kafka's defaults would make each compaction and each timeout take ten seconds or more.
@@ -112,14 +114,14 @@ def ports_of(layouts: Sequence[Layout], brokers: int = 3) -> list[str]:
     return [",".join(map(str, layout.ports[:brokers])) for layout in layouts]
 
 
-def compare_seeds(java: Command, seeds: Sequence[int], product: Product) -> bool:
+def compare_seeds(java: Command, program: str, log_name: str, seeds: Sequence[int], product: Product) -> bool:
     cases = read_list()
     with contextlib.ExitStack() as running:
         broker = Layout([free_port()])
         Kafka(PROMPT_KAFKA).start("reference-kafka", broker, running)
         nodes = Layout([free_port() for _ in range(3)], segment_entries=20)
         product.await_settled(product.start("reference-walrus", nodes, running))
-        return transcribe([*java, "Sequence", *ports_of([broker, nodes]), *seeds], "reference",
+        return transcribe([*java, program, *ports_of([broker, nodes]), *seeds], log_name,
                           SECONDS_PER_SEED_MAX * len(seeds), cases)
 
 
@@ -147,14 +149,13 @@ def compare_with_node_down(java: Command, product: Product) -> bool:
 
 
 def compare(seeds: Sequence[int], checks: Sequence[str], product: Product) -> bool:
-    checks = checks or (["seeds"] if seeds else CHECKS)
+    checks = checks or (list(SEEDED) if seeds else CHECKS)
     *java, jars = install.java()
     classes = scratch("reference-classes")
     run(["javac", "-proc:none", "-cp", jars, "-d", classes, *(SOURCES / "reference").glob("*.java")])
     java.append(f"{jars}:{classes}")
-    outcomes = []
-    if "seeds" in checks:
-        outcomes.append(compare_seeds(java, sorted(set(seeds or SEEDS)), product))
+    outcomes = [compare_seeds(java, *SEEDED[name], sorted(set(seeds or SEEDS)), product)
+                for name in SEEDED if name in checks]
     if "node_down" in checks:
         outcomes.append(compare_with_node_down(java, product))
     return all(outcomes)

@@ -25,7 +25,7 @@ final class Connections {
     private static final int WAIT_MILLIS_MAX = 20_000;
     private static final int PAUSE_MILLIS_MAX = 100;
 
-    private static final Set<Errors> TEMPORARY =
+    static final Set<Errors> TEMPORARY =
             Set.of(
                     Errors.NOT_LEADER_OR_FOLLOWER,
                     Errors.NOT_COORDINATOR,
@@ -54,6 +54,11 @@ final class Connections {
                         () -> send(sockets.get(turn++ % sockets.size()), request, (short) version),
                         reply -> Collections.disjoint(reply.errorCounts().keySet(), TEMPORARY));
         return type.cast(response.data());
+    }
+
+    /** Sends a request that cannot be repeated, such as one with the epoch of a share session. */
+    <T> T callOnce(ApiMessage request, int version, Class<T> type) {
+        return type.cast(send(sockets.get(0), request, (short) version).data());
     }
 
     /** Returns the first final value, or the latest one when the time is up. */

@@ -9,6 +9,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -295,7 +296,9 @@ final class Sequence {
 
     private void configure(String key, Object value) {
         topics.compare(
-                "IncrementalAlterConfigs", key, topic -> topic.configure(key, value.toString()));
+                "IncrementalAlterConfigs",
+                key,
+                topic -> topic.configure(ConfigResource.Type.TOPIC, key, value.toString()));
     }
 
     private List<SimpleRecord> batch() {

@@ -3,6 +3,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
@@ -30,6 +31,9 @@ import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartiti
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -99,9 +103,33 @@ final class Topic {
         return Errors.forCode(errorCode).name();
     }
 
-    /** Sets a config, and returns the value that a broker reports afterwards. */
-    String configure(String key, String value) {
-        byte type = ConfigResource.Type.TOPIC.id();
+    Uuid id() {
+        return Connections.poll(
+                () -> metadata().topics().find(name).topicId(), id -> !id.equals(Uuid.ZERO_UUID));
+    }
+
+    int leaderPort(int partition) {
+        var reply = metadata();
+        int leader =
+                reply.topics().find(name).partitions().stream()
+                        .filter(one -> one.partitionIndex() == partition)
+                        .findAny()
+                        .orElseThrow()
+                        .leaderId();
+        return reply.brokers().find(leader).port();
+    }
+
+    private MetadataResponseData metadata() {
+        var request = new MetadataRequestData();
+        request.topics().add(new MetadataRequestTopic().setName(name));
+        return cluster.call(request, 12, MetadataResponseData.class);
+    }
+
+    /**
+     * Sets a config of the topic or its group, and returns the value that a broker then reports.
+     */
+    String configure(ConfigResource.Type resource, String key, String value) {
+        byte type = resource.id();
         var changed = new AlterConfigsResource().setResourceType(type).setResourceName(name);
         changed.configs().add(new AlterableConfig().setName(key).setValue(value));
         var alter = new IncrementalAlterConfigsRequestData();
