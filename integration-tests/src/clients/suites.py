@@ -272,10 +272,11 @@ class Librdkafka(Suite):
 
 
 class LibrdkafkaShareGroups(Librdkafka):
-    """The tests of the share consumer. They spend most of their time waiting, so they all run at once."""
+    """The tests of the share consumer. They spend most of their time waiting, so many run at once."""
 
     concurrent_tests = 16
     share_groups = True
+    SPLIT = ("0170", "0171", "0172", "0173", "0174", "0177", "0184")
 
 
 # A name without the part after the slash selects all passes of a suite.
