@@ -272,11 +272,16 @@ class Librdkafka(Suite):
 
 
 class LibrdkafkaShareGroups(Librdkafka):
-    """The tests of the share consumer. They spend most of their time waiting, so many run at once."""
+    """The tests of the share consumer. Most of them mainly wait, so many run at once."""
 
     concurrent_tests = 16
     share_groups = True
     SPLIT = ("0170", "0171", "0172", "0173", "0174", "0177", "0184")
+
+    def __init__(self) -> None:
+        super().__init__()
+        # These saturate the brokers.
+        self.exclusive_tests = self.subtests("0174")
 
 
 # A name without the part after the slash selects all passes of a suite.
