@@ -63,7 +63,12 @@ import org.apache.kafka.common.requests.ApiError;
  */
 final class ShareFetch {
     private static final int ATTEMPTS_MAX = 8;
-    private static final int BYTES_MAX = 16 << 20;
+
+    /**
+     * A take reserves all the bytes that it asks for, so a larger one would shorten other replies.
+     */
+    private static final int TAKE_BYTES_MAX = 1 << 20;
+
     private static final int WAIT_MILLIS_MAX = 60_000;
 
     /**
@@ -157,7 +162,7 @@ final class ShareFetch {
         var portion =
                 new Portion(
                         Math.min(Command.BATCH_ENTRIES_MAX, data.maxRecords() / attempts),
-                        Math.max(1, Math.min(BYTES_MAX, data.maxBytes()) / attempts));
+                        Math.max(1, Math.min(TAKE_BYTES_MAX, data.maxBytes() / attempts)));
         int millisMax =
                 Math.min(
                         Math.max(0, data.maxWaitMs()),
