@@ -9,6 +9,7 @@ import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.TopicRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -149,11 +150,17 @@ final class DeadLetterWriter {
                                 failures.succeeded();
                                 buryExpired();
                             } else {
-                                failures.failed(Refusals.of(failure).message());
+                                report(failure);
                                 retryLater(batch);
                             }
                             done.complete(null);
                         });
+    }
+
+    /** Once the term has ended, the next coordinator writes the letters. */
+    private void report(Throwable failure) {
+        Stages.onSuccess(
+                store.confirmed(), current -> failures.failed(Refusals.of(failure).message()));
     }
 
     private CompletionStage<Void> write(List<Exhausted> batch) {

@@ -2,9 +2,13 @@ package io.walrus.node.operation.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.node.adapter.verb.GroupRequests;
 import io.walrus.node.segment.RefusedException;
+import io.walrus.node.task.FailureLog;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
@@ -15,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.slf4j.LoggerFactory;
 
 /** A coordinator that has lost its lease, its group or its topic answers nothing from memory. */
 class DeposedCoordinatorTest {
@@ -92,6 +97,32 @@ class DeposedCoordinatorTest {
         group.expire();
 
         assertThat(group.metadata.view().topic("dead")).isEmpty();
+    }
+
+    @Test
+    void deadLettersOfAnEndedTermAreNotReportedAsAFailure() {
+        group.set(1);
+        group.put("a");
+        var giveBack = new GroupCommand.GiveBack("t", "g", 0, group.take(1));
+        group.slowTopic = group.ownName();
+        var unused = group.send(giveBack);
+        var logger = (Logger) LoggerFactory.getLogger(FailureLog.class);
+        var events = new ListAppender<ILoggingEvent>();
+        events.start();
+        logger.addAppender(events);
+        try {
+            group.slowTopic = "";
+            group.failOver(1);
+            group.delayedAnswers.remove().run();
+        } finally {
+            logger.detachAppender(events);
+        }
+
+        assertThat(events.list)
+                .map(ILoggingEvent::getFormattedMessage)
+                .noneMatch(line -> line.contains("dead letters"));
+        group.take(1);
+        assertThat(group.report("dead_letters")).isOne();
     }
 
     @Test
