@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -88,12 +87,14 @@ final class ShareAdminApis {
      */
     private CompletionStage<List<ListedGroup>> listShareGroups(KafkaRequest request) {
         ClusterMetadata view = services.metadata().view();
-        SortedMap<String, List<TopicMetadata>> queues = ShareQueues.partitionsByGroup(view);
         // A script that deletes all empty groups must not reach the queues of native workers.
-        Set<String> wanted =
-                request.data(ListGroupsRequestData.class).typesFilter().isEmpty()
-                        ? Set.of()
-                        : queues.keySet();
+        boolean wantsEmpty = !request.data(ListGroupsRequestData.class).typesFilter().isEmpty();
+        // Only a token's rights depend on the topics of a group.
+        Map<String, List<TopicMetadata>> queues =
+                wantsEmpty || request.rights().gate().isToken()
+                        ? ShareQueues.partitionsByGroup(view)
+                        : Map.of();
+        Set<String> wanted = wantsEmpty ? queues.keySet() : Set.of();
         if (!CoordinatorTopic.KAFKA_OFFSETS.existsIn(view)) {
             boolean isFirst = services.brokers(request).all(view).get(0).id() == services.nodeId();
             return CompletableFuture.completedStage(
@@ -184,7 +185,7 @@ final class ShareAdminApis {
     }
 
     /** Like {@link #allowedPartitions}, but also throws unless the group has queues or members. */
-    static List<TopicMetadata> partitionsOfExisting(
+    private static List<TopicMetadata> partitionsOfExisting(
             KafkaServices services,
             Shard shard,
             KafkaRights rights,
@@ -196,6 +197,15 @@ final class ShareAdminApis {
                     "share group %s has neither members nor a work queue in any topic"
                             .formatted(group));
         }
+        return partitions;
+    }
+
+    /** Like {@link #partitionsOfExisting}, but also throws if the group has members. */
+    static List<TopicMetadata> deletablePartitions(
+            KafkaServices services, Shard shard, KafkaRights rights, String group) {
+        List<TopicMetadata> partitions =
+                partitionsOfExisting(services, shard, rights, Operation.DELETE, group);
+        requireEmpty(shard, group);
         return partitions;
     }
 
@@ -320,17 +330,10 @@ final class ShareAdminApis {
                         request,
                         Operation.DELETE,
                         group,
-                        shard -> {
-                            List<TopicMetadata> partitions =
-                                    partitionsOfExisting(
-                                            services,
-                                            shard,
-                                            request.rights(),
-                                            Operation.DELETE,
-                                            group);
-                            requireEmpty(shard, group);
-                            return shard.confirm(partitions);
-                        })
+                        shard ->
+                                shard.confirm(
+                                        deletablePartitions(
+                                                services, shard, request.rights(), group)))
                 .thenCompose(
                         partitions ->
                                 new ShareQueues(services, request.rights(), group)

@@ -273,17 +273,9 @@ final class ShareOffsetApis {
                         request,
                         Operation.DELETE,
                         group,
-                        shard -> {
-                            List<TopicMetadata> partitions =
-                                    ShareAdminApis.partitionsOfExisting(
-                                            services,
-                                            shard,
-                                            request.rights(),
-                                            Operation.DELETE,
-                                            group);
-                            ShareAdminApis.requireEmpty(shard, group);
-                            return partitions;
-                        })
+                        shard ->
+                                ShareAdminApis.deletablePartitions(
+                                        services, shard, request.rights(), group))
                 .thenCompose(
                         all ->
                                 Stages.inOrder(

@@ -229,39 +229,28 @@ final class ShareQueues {
      */
     CompletionStage<?> delete(List<TopicMetadata> partitions) {
         return translated(
-                CompletableFuture.completedStage(partitions)
+                CompletableFuture.completedStage(topicsOf(partitions))
+                        .thenAccept(
+                                topics ->
+                                        topics.forEach(
+                                                topic ->
+                                                        require(
+                                                                new GroupCommand.Delete(
+                                                                        topic, group))))
                         .thenCompose(
-                                all -> {
-                                    topicsOf(all)
-                                            .forEach(
-                                                    topic ->
-                                                            require(
-                                                                    new GroupCommand.Delete(
-                                                                            topic, group)));
-                                    return new ConcurrencyLimit(CALLS_MAX)
-                                            .each(
-                                                    all,
-                                                    one ->
-                                                            report(one)
-                                                                    .thenAccept(
-                                                                            found ->
-                                                                                    found.ifPresent(
-                                                                                            this
-                                                                                                    ::requireIdle)));
-                                })
-                        .thenCompose(
-                                idle ->
-                                        firstPartitionsFirst(
-                                                partitions,
-                                                one ->
-                                                        unlessMissing(
-                                                                        plane.queues()
-                                                                                .delete(
-                                                                                        StoredTopic
-                                                                                                .of(
-                                                                                                        one),
-                                                                                        group))
-                                                                .thenAccept(done -> {}))));
+                                allowed ->
+                                        new ConcurrencyLimit(CALLS_MAX)
+                                                .each(partitions, this::requireIdleQueue))
+                        .thenCompose(idle -> firstPartitionsFirst(partitions, this::deleteQueue)));
+    }
+
+    private CompletionStage<Void> requireIdleQueue(TopicMetadata partition) {
+        return report(partition).thenAccept(found -> found.ifPresent(this::requireIdle));
+    }
+
+    private CompletionStage<Void> deleteQueue(TopicMetadata partition) {
+        return unlessMissing(plane.queues().delete(StoredTopic.of(partition), group))
+                .thenAccept(done -> {});
     }
 
     /** Native workers are not members, and a new coordinator does not know the consumers yet. */
