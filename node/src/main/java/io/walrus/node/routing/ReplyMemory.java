@@ -26,7 +26,7 @@ import java.util.function.ToIntFunction;
 public final class ReplyMemory {
 
     /** A reply is never limited to less than this. */
-    private static final int SHORT_REPLY_BYTES = 64 << 10;
+    public static final int SHORT_REPLY_BYTES = 64 << 10;
 
     /** Covers the length of an entry on the wire, and a part of the objects that hold it. */
     private static final int ENTRY_OVERHEAD_BYTES = 32;
@@ -105,7 +105,8 @@ public final class ReplyMemory {
                 });
     }
 
-    private static long bytesForFullReplies(MemoryBudget budget) {
+    /** How much more the replies may use before they are shortened. */
+    public static long bytesForFullReplies(MemoryBudget budget) {
         return Fraction.FULL_REPLIES.of(budget) - budget.usedBytes();
     }
 

@@ -8,11 +8,11 @@ import io.walrus.node.adapter.kafka.api.ClientLibrary;
 import io.walrus.node.adapter.kafka.api.KafkaReply;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
+import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.segment.read.TopicOffsets;
 import io.walrus.node.storage.read.RecordSink.Isolation;
 import io.walrus.node.task.MemoryBudget;
-import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Stages;
@@ -52,7 +52,6 @@ final class Fetch {
     /** The first version whose reply can name the current leaders with their addresses. */
     private static final int VERSION_WITH_LEADERS = 16;
 
-    private static final int SHORT_REPLY_BYTES = 64 << 10;
     private static final int REPLY_BYTES_MAX = 16 << 20;
 
     private final KafkaServices services;
@@ -183,7 +182,10 @@ final class Fetch {
         }
         long partitionBytes = fetches.stream().mapToLong(PartitionFetch::bytesMax).sum();
         long wanted = Math.min(data.maxBytes(), partitionBytes);
-        long available = Math.max(SHORT_REPLY_BYTES, Math.min(REPLY_BYTES_MAX, spareBytes() / 2));
+        long available =
+                Math.max(
+                        ReplyMemory.SHORT_REPLY_BYTES,
+                        Math.min(REPLY_BYTES_MAX, ReplyMemory.bytesForFullReplies(budget) / 2));
         int bytesMax = (int) Math.max(0, Math.min(wanted, available));
         long needed =
                 Math.max(Math.max(bytesMax, oversizedBytes), services.memory().entryBytesMax());
@@ -198,10 +200,6 @@ final class Fetch {
             reserved.addLater(
                     needed, true, () -> request.eventLoop().execute(() -> read(bytesMax)));
         }
-    }
-
-    private long spareBytes() {
-        return Fraction.FULL_REPLIES.of(budget) - budget.usedBytes();
     }
 
     private void read(int bytesMax) {
@@ -245,7 +243,9 @@ final class Fetch {
      */
     private int roomWithin(int bytesMax) {
         int room = Math.max(0, bytesMax - replyBytes);
-        return isCrowded && bytesMax > SHORT_REPLY_BYTES && room < bytesMax / 16 ? 0 : room;
+        return isCrowded && bytesMax > ReplyMemory.SHORT_REPLY_BYTES && room < bytesMax / 16
+                ? 0
+                : room;
     }
 
     /** Other clients log an error or pause for seconds, so this node reads for them instead. */
@@ -323,7 +323,9 @@ final class Fetch {
     }
 
     private boolean mustNotWait() {
-        return !request.isConnected() || (replyBytes > 0 && spareBytes() <= 0) || hasLostRight();
+        return !request.isConnected()
+                || (replyBytes > 0 && ReplyMemory.bytesForFullReplies(budget) <= 0)
+                || hasLostRight();
     }
 
     private boolean hasLostRight() {
