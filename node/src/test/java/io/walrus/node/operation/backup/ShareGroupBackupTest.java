@@ -1,0 +1,133 @@
+package io.walrus.node.operation.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The metrics show a share group's progress, and a backup keeps it. */
+@Tag("slow")
+final class ShareGroupBackupTest {
+    private static final String GROUP = "workers";
+    private static final String LOCK = "share.record.lock.duration.ms";
+
+    @Test
+    void restoredGroupContinuesWithItsUnfinishedRecordsAndItsConfigs(@TempDir Path dir)
+            throws Exception {
+        Path backup = dir.resolve("backup");
+        try (var source = start(dir.resolve("source"))) {
+            source.run("REGISTER jobs", "PUT jobs accept", "PUT jobs release", "PUT jobs reject");
+            configure(source, Map.of("share.auto.offset.reset", "earliest", LOCK, "45000"));
+            try (var consumer = consumerAt(source)) {
+                for (var record : poll(consumer)) {
+                    consumer.acknowledge(
+                            record,
+                            AcknowledgeType.valueOf(record.value().toUpperCase(Locale.ROOT)));
+                }
+                assertThat(consumer.commitSync().values()).containsExactly(Optional.empty());
+            }
+            source.run("PUT jobs later");
+
+            await().untilAsserted(
+                            () ->
+                                    assertThat(metricsOf(source))
+                                            .containsPattern(
+                                                    "walrus_group_dead_letters.*group=\"workers\".* 1\\b")
+                                            .containsPattern(
+                                                    "walrus_group_oldest_age_seconds.*group=\"workers\".* [0.]*[1-9]"));
+            source.cli("backup " + backup).succeeded();
+        }
+
+        try (var target = start(dir.resolve("target"))) {
+            target.cli("restore " + backup).succeeded();
+
+            try (var consumer = consumerAt(target)) {
+                assertThat(poll(consumer))
+                        .map(one -> one.offset() + " " + one.value())
+                        .containsExactly("1 release", "3 later");
+                assertThat(consumer.acquisitionLockTimeoutMs()).contains(45_000);
+            }
+        }
+    }
+
+    private static BackupCluster start(Path dir) throws IOException {
+        return new BackupCluster(
+                dir,
+                1,
+                draft -> {
+                    draft.kafkaPort = 0;
+                    draft.httpPort = 0;
+                });
+    }
+
+    private static void configure(BackupCluster cluster, Map<String, String> configs)
+            throws Exception {
+        List<AlterConfigOp> changes =
+                configs.entrySet().stream()
+                        .map(
+                                one ->
+                                        new AlterConfigOp(
+                                                new ConfigEntry(one.getKey(), one.getValue()),
+                                                AlterConfigOp.OpType.SET))
+                        .toList();
+        try (var admin =
+                Admin.create(
+                        Map.of("bootstrap.servers", cluster.node(1).kafkaBootstrapServers()))) {
+            admin.incrementalAlterConfigs(
+                            Map.of(new ConfigResource(ConfigResource.Type.GROUP, GROUP), changes))
+                    .all()
+                    .get();
+        }
+    }
+
+    private static KafkaShareConsumer<String, String> consumerAt(BackupCluster cluster) {
+        var consumer =
+                new KafkaShareConsumer<>(
+                        Map.of(
+                                "bootstrap.servers",
+                                cluster.node(1).kafkaBootstrapServers(),
+                                "group.id",
+                                GROUP,
+                                "share.acknowledgement.mode",
+                                "explicit"),
+                        new StringDeserializer(),
+                        new StringDeserializer());
+        consumer.subscribe(List.of("jobs"));
+        return consumer;
+    }
+
+    private static ConsumerRecords<String, String> poll(
+            KafkaShareConsumer<String, String> consumer) {
+        return await().atMost(Duration.ofMinutes(1))
+                .pollInSameThread()
+                .until(() -> consumer.poll(Duration.ofMillis(20)), polled -> !polled.isEmpty());
+    }
+
+    private static String metricsOf(BackupCluster cluster) throws IOException {
+        try (var in =
+                URI.create("http://127.0.0.1:" + cluster.node(1).httpPort() + "/metrics")
+                        .toURL()
+                        .openStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+}
