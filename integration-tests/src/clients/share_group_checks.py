@@ -100,13 +100,16 @@ class ShareConsumers:
     version = "with crashes"
 
     def checks(self):
-        return [self.confluent_kafka, self.franz_go, self.spring_kafka]
+        return [self.confluent_kafka, self.franz_go, self.java, self.spring_kafka]
 
     def confluent_kafka(self, product, name):
         return work_with_crashes(product, name, ConfluentKafka().command)
 
     def franz_go(self, product, name):
         return work_with_crashes(product, name, FranzGo().command)
+
+    def java(self, product, name):
+        return work_with_crashes(product, name, [*install.java(), SOURCES / "kafka/ShareWorker.java"])
 
     def spring_kafka(self, product, name):
         return work_with_crashes(product, name, [*install.spring(), SOURCES / "spring/ShareWorker.java"])
