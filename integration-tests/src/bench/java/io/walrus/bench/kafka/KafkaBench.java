@@ -295,19 +295,25 @@ public final class KafkaBench {
         tools.produce(brokers, topic, workload.codec(), records, "batch.size=131072");
         brokers.syncDisk();
         long serverNanos = brokers.cpuNanos();
+        long clientNanos = ownCpuNanos();
         try (ShareGroup group = new ShareGroup(brokers, topic, options)) {
             double rate = group.recordsPerSecond(records + workload.partitions());
             String note =
                     String.format(
                             Locale.ROOT,
-                            ", CPU per record: %.2f µs in the server",
-                            (brokers.cpuNanos() - serverNanos) / 1000.0 / records);
+                            ", CPU per record: %.2f µs in the server, %.2f µs in the consumers",
+                            (brokers.cpuNanos() - serverNanos) / 1000.0 / records,
+                            (ownCpuNanos() - clientNanos) / 1000.0 / records);
             brokers.checkShareStateSyncs();
             if (isMeasured) {
                 report(brokers, Measure.SHARE_RATE, workload, rate, note);
             }
         }
         brokers.deleteTopic(topic);
+    }
+
+    private static long ownCpuNanos() {
+        return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos();
     }
 
     private void deliverToShareConsumer(Brokers brokers, Workload workload, boolean isMeasured)
