@@ -42,6 +42,16 @@ public record PlacedBatch(long offset, long appendedMillis, long topicOffset, Wh
                 in.getLong(), in.getLong(), in.getLong(), WholeBatch.read(in, FLAGS_AT + 1));
     }
 
+    /** Whether a batch stands in the place of a {@link StoredRecord}, as in the reply to TAKEZ. */
+    public static boolean isInPlaceOf(Buffer record) {
+        return record.getByte(StoredRecord.PREFIX_BYTES) == FLAGS;
+    }
+
+    /** Reads such a batch, between index 0 and the buffer's limit. */
+    public static WholeBatch readInPlaceOf(ByteBuffer record) {
+        return WholeBatch.read(record, StoredRecord.PREFIX_BYTES + 1);
+    }
+
     /** Returns a set of codecs as READZ names it. */
     public static int codecs(Predicate<BatchCodec> isIncluded) {
         int bits = 0;

@@ -55,21 +55,50 @@ public final class SealedBatch {
 
     /** Decompresses the records into an array of at least the requested length. */
     public SealedBatch(WholeBatch batch, IntFunction<byte[]> arrays) {
-        ByteBuffer data = batch.data().slice();
         ByteBuffer kafka = kafkaBatchOf(batch);
+        offsetCount = offsetCountOf(batch);
+        fields = fieldsOf(batch);
+        ByteBuffer plain =
+                batch.codec()
+                        .decompress(kafka.position(BATCH_HEADER_BYTES), batch.plainBytes(), arrays);
+        records = new KafkaRecordReader(plain, kafka.getLong(BASE_TIMESTAMP_AT));
+    }
+
+    /** The caller has checked the stored length with {@link #kafkaBatchOf}. */
+    private static ByteBuffer fieldsOf(WholeBatch batch) {
+        ByteBuffer data = batch.data().slice();
         int length = data.getInt(LENGTH_AT);
         if (length < batch.count() || length > (long) FIELD_BYTES_MAX * batch.count()) {
             throw malformed(
                     "%d entries cannot have %d bytes of fields".formatted(batch.count(), length));
         }
-        offsetCount = offsetCountOf(batch);
-        fields =
-                BatchCodec.withId(data.get(CODEC_AT))
-                        .decompress(data.slice(HEAD_BYTES, data.getInt(STORED_LENGTH_AT)), length);
-        ByteBuffer plain =
-                batch.codec()
-                        .decompress(kafka.position(BATCH_HEADER_BYTES), batch.plainBytes(), arrays);
-        records = new KafkaRecordReader(plain, kafka.getLong(BASE_TIMESTAMP_AT));
+        return BatchCodec.withId(data.get(CODEC_AT))
+                .decompress(data.slice(HEAD_BYTES, data.getInt(STORED_LENGTH_AT)), length);
+    }
+
+    /** See {@link WholeBatch#isLikeProduced}. Reading a malformed batch reports the damage. */
+    static boolean isLikeProduced(WholeBatch batch) {
+        try {
+            return suitsKafka(batch)
+                    && offsetCountOf(batch) == batch.count()
+                    && kafkaBatchOf(batch).getLong(BASE_TIMESTAMP_AT) >= 0
+                    && !hasDelays(fieldsOf(batch));
+        } catch (IllegalArgumentException malformed) {
+            return false;
+        }
+    }
+
+    private static boolean hasDelays(ByteBuffer fields) {
+        while (fields.hasRemaining()) {
+            int flags = fields.get();
+            if ((flags & NOT_BEFORE) != 0) {
+                return true;
+            }
+            if ((flags & OWN_TIMESTAMP) != 0 && (flags & NEW_TIME) != 0) {
+                difference(fields);
+            }
+        }
+        return false;
     }
 
     static ByteBuffer kafkaBatchOf(WholeBatch batch) {
@@ -121,14 +150,14 @@ public final class SealedBatch {
                             .formatted(offsetDelta + 1, offsetCount, records.offsetDelta()));
         }
         offsetDelta = records.offsetDelta();
-        flags = nextByte();
+        flags = nextByte(fields);
         if (!has(OWN_TIMESTAMP)) {
             appendedMillis = records.timestamp();
         } else if (has(NEW_TIME)) {
-            appendedMillis += difference();
+            appendedMillis += difference(fields);
         }
         if (has(NOT_BEFORE)) {
-            notBeforeMillis = appendedMillis + difference();
+            notBeforeMillis = appendedMillis + difference(fields);
         }
     }
 
@@ -186,10 +215,10 @@ public final class SealedBatch {
         return (flags & flag) != 0;
     }
 
-    private long difference() {
+    private static long difference(ByteBuffer fields) {
         long zigzag = 0;
         for (int shift = 0; ; shift += 7) {
-            byte next = nextByte();
+            byte next = nextByte(fields);
             zigzag |= (next & 0x7fL) << shift;
             if (next >= 0) {
                 return (zigzag >>> 1) ^ -(zigzag & 1);
@@ -197,7 +226,7 @@ public final class SealedBatch {
         }
     }
 
-    private byte nextByte() {
+    private static byte nextByte(ByteBuffer fields) {
         if (!fields.hasRemaining()) {
             throw malformed("its fields end before its records");
         }

@@ -149,6 +149,13 @@ public record WholeBatch(
         return form == Form.KAFKA || (form == Form.SEALED && SealedBatch.suitsKafka(this));
     }
 
+    /**
+     * Whether it has a {@link #kafkaBatch} with timestamps, and neither holes nor delayed entries.
+     */
+    public boolean isLikeProduced() {
+        return form == Form.KAFKA || (form == Form.SEALED && SealedBatch.isLikeProduced(this));
+    }
+
     /** The Kafka record batch, if it has one. */
     public ByteBuffer kafkaBatch() {
         return form == Form.SEALED ? SealedBatch.kafkaBatchOf(this) : data.slice();

@@ -215,6 +215,32 @@ public sealed interface GroupCommand extends Command.OnGroup {
     }
 
     /**
+     * Takes entries like {@link TakeRecords}, for another node's share consumer, and never waits. A
+     * Kafka batch that fits the limits may come whole, after the receipt of its first record. It
+     * looks like a batch in the reply to READZ, without the offset in the segment. Needs feature
+     * level 11.
+     *
+     * @param codecs those that a whole batch may have, as in READZ
+     * @param enoughEntries the number at which the reply ends. Only its last batch may pass that
+     */
+    record TakeBatches(Take take, int codecs, int enoughEntries) implements GroupCommand {
+        public TakeBatches {
+            Range.count(enoughEntries);
+            enoughEntries = Math.min(enoughEntries, take.maxEntries());
+        }
+
+        @Override
+        public String topic() {
+            return take.topic();
+        }
+
+        @Override
+        public String group() {
+            return take.group();
+        }
+    }
+
+    /**
      * Marks entries as done, so that they are never redelivered. This applies even if their hold
      * has expired and another worker has taken them.
      */

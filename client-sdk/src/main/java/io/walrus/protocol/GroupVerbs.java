@@ -84,6 +84,33 @@ final class GroupVerbs {
                     in -> new GroupCommand.TakeRecords(readTake(in)),
                     (records, out) -> write(records.take(), out));
 
+    static final VerbRow<GroupCommand.TakeBatches> TAKEZ =
+            new VerbRow<>(
+                    GroupCommand.TakeBatches.class,
+                    Effect.ONCE,
+                    Group.WORK,
+                    Access.NODES,
+                    ReplyForm.ENTRIES,
+                    "TAKEZ <topic> <group> <maxEntries> <maxBytes> <holdMillis> <codecs> <enough>",
+                    in ->
+                            new GroupCommand.TakeBatches(
+                                    new GroupCommand.Take(
+                                            in.name(),
+                                            in.name(),
+                                            in.integer(),
+                                            in.integer(),
+                                            in.integer(),
+                                            0),
+                                    in.integer(),
+                                    in.integer()),
+                    (batches, out) ->
+                            out.word(batches.group())
+                                    .number(batches.take().maxEntries())
+                                    .number(batches.take().maxBytes())
+                                    .number(batches.take().holdMillis())
+                                    .number(batches.codecs())
+                                    .number(batches.enoughEntries()));
+
     static final VerbRow<GroupCommand.Acknowledge> ACK =
             new VerbRow<>(
                     GroupCommand.Acknowledge.class,

@@ -558,7 +558,8 @@ public enum Verb {
             (asked, out) -> out.word(asked.key()).number(asked.bytes())),
     READKEY(RecordVerbs.READKEY),
     CREATE(RecordVerbs.CREATE),
-    APPENDK(RecordVerbs.APPENDK);
+    APPENDK(RecordVerbs.APPENDK),
+    TAKEZ(GroupVerbs.TAKEZ);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

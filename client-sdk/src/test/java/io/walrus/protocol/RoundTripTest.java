@@ -358,7 +358,14 @@ class RoundTripTest {
                                 (name, n) ->
                                         new GroupCommand.TakeRecords(
                                                 new GroupCommand.Take(
-                                                        name, "workers", n, n, n, n))));
+                                                        name, "workers", n, n, n, n))),
+                Combinators.combine(topic, small)
+                        .as(
+                                (name, n) ->
+                                        new GroupCommand.TakeBatches(
+                                                new GroupCommand.Take(name, "workers", n, n, n, 0),
+                                                n,
+                                                n)));
     }
 
     private static Arbitrary<Command> groupCommand() {

@@ -4,6 +4,7 @@ import static io.walrus.it.simulation.Script.TOPIC;
 
 import io.vertx.core.Future;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,12 +12,15 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgePartition;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgeTopic;
@@ -28,6 +32,8 @@ import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.ShareFetchResponse;
 import org.apache.kafka.common.utils.Utils;
 
@@ -49,6 +55,9 @@ final class ShareConsumers {
 
     final Map<Long, String> valuesByOffset = new TreeMap<>();
 
+    /** The nodes that have sent a batch as it was produced. */
+    final Set<Integer> nodesWithWholeBatches = new TreeSet<>();
+
     private final Clients clients;
     private final KafkaPorts ports;
     private final Timeline time;
@@ -56,6 +65,7 @@ final class ShareConsumers {
     /** When the acceptance or rejection of each offset was first confirmed. */
     private final Map<Long, Long> finishedNanos = new HashMap<>();
 
+    private int produced;
     private Uuid topicId = Uuid.ZERO_UUID;
     private final List<Consumer> consumers = new ArrayList<>();
 
@@ -81,6 +91,22 @@ final class ShareConsumers {
         return consumer;
     }
 
+    /** Appends a batch that is worth storing whole. */
+    Future<?> produce(int count) {
+        var records = new SimpleRecord[count];
+        Arrays.setAll(
+                records,
+                index ->
+                        new SimpleRecord(
+                                1_000, Utils.utf8("letter " + ++produced + ".".repeat(100))));
+        return ports.call(
+                leader(),
+                KafkaWriter.request(
+                        TOPIC, 0, MemoryRecords.withRecords(Compression.lz4().build(), records)),
+                9,
+                ProduceResponseData.class);
+    }
+
     void disconnect() {
         consumers.forEach(consumer -> consumer.link.close());
     }
@@ -102,7 +128,8 @@ final class ShareConsumers {
         private final String id;
         private final Supplier<Byte> decide;
         private final SortedMap<Long, String> held = new TreeMap<>();
-        private KafkaLink link = ports.connect(leader());
+        private KafkaLink link = ports.connect(leader()).as(KafkaLink.JAVA);
+        IntSupplier recordsMax = () -> time.between(1, 5);
         private int memberEpoch;
         private int sessionEpoch;
 
@@ -156,7 +183,7 @@ final class ShareConsumers {
         /** Loses its connection and its records. */
         void crash() {
             link.close();
-            link = ports.connect(leader());
+            link = ports.connect(leader()).as(KafkaLink.JAVA);
             held.clear();
             sessionEpoch = 0;
         }
@@ -205,7 +232,8 @@ final class ShareConsumers {
                             .setMemberId(id)
                             .setShareSessionEpoch(sessionEpoch++)
                             .setMaxWaitMs(300)
-                            .setMaxRecords(time.between(1, 5));
+                            .setShareAcquireMode((byte) time.between(0, 1))
+                            .setMaxRecords(recordsMax.getAsInt());
             request.topics().add(topic);
             long sentNanos = time.nanos();
             return link.send(request, 2, ShareFetchResponseData.class)
@@ -225,7 +253,12 @@ final class ShareConsumers {
                                                                 result.acknowledgeErrorCode());
                                                         receive(
                                                                 result,
-                                                                request.maxRecords(),
+                                                                request.maxRecords()
+                                                                        * (request
+                                                                                                .shareAcquireMode()
+                                                                                        == 0
+                                                                                ? 2
+                                                                                : 1),
                                                                 sentNanos);
                                                     },
                                                     this::crash));
@@ -281,6 +314,11 @@ final class ShareConsumers {
 
         private void receive(
                 ShareFetchResponseData.PartitionData result, int recordsMax, long sentNanos) {
+            for (var batch : ShareFetchResponse.recordsOrFail(result).batches()) {
+                if (batch.isCompressed()) {
+                    nodesWithWholeBatches.add(link.nodeId);
+                }
+            }
             var offsets = new ArrayList<Long>();
             for (var record : ShareFetchResponse.recordsOrFail(result).records()) {
                 String value = Utils.utf8(record.value());

@@ -9,10 +9,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Reply;
 import io.walrus.report.GroupReport;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -84,6 +87,65 @@ final class ShareSimulationTest {
     }
 
     @Test
+    void storedBatchArrivesWholeWhereverTheCoordinatorIs() {
+        Script.run(
+                new Timeline(1, Seeds.trace()),
+                3,
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.OWNERSHIP);
+                    Clients clients = script.clients;
+                    var group = new ShareConsumers(clients);
+                    ShareConsumers.Consumer consumer = group.join(() -> ACCEPT);
+                    consumer.recordsMax = () -> 3;
+                    for (int leader = 0; leader < 3; leader++) {
+                        clients.time.runFor(1_000);
+                        clients.await(group.produce(3));
+                        finish(clients, consumer::poll);
+                        group.disconnect();
+                        clients.time.runFor(1_000);
+                        clients.insist(new Command.Roll(TOPIC));
+                    }
+
+                    assertThat(group.delivered).isEqualTo(read(clients, TOPIC)).hasSize(9);
+                    assertThat(group.nodesWithWholeBatches).containsExactly(1, 2, 3);
+                });
+    }
+
+    @Test
+    void consumerPollsWhileTheNodeHasTooManyWaitingTakes() {
+        Script.run(
+                new Timeline(1, Seeds.trace()),
+                1,
+                script -> {
+                    Clients clients = script.clients;
+                    var group = new ShareConsumers(clients);
+                    ShareConsumers.Consumer consumer = group.join(() -> ACCEPT);
+                    clients.insist(new Command.Register("idle"));
+                    clients.insist(new GroupCommand.Set("idle", GROUP, 1, 0, 0, "dead"));
+                    var take = new GroupCommand.Take("idle", GROUP, 1, 1, 1_000, 5_000);
+                    var replies = new ArrayList<Reply>();
+                    for (int i = 0; i <= 20_000; i++) {
+                        script.cluster
+                                .serving()
+                                .get(0)
+                                .plane()
+                                .verbs()
+                                .answer(take, false, () -> true, replies::add);
+                    }
+                    clients.await(append(clients));
+
+                    clients.await(consumer.poll());
+
+                    assertThat(replies)
+                            .as("only the last take was refused, and the others still wait")
+                            .hasSize(1);
+                    assertThat(group.delivered).hasSize(1);
+                    group.disconnect();
+                    clients.time.runFor(5_000);
+                });
+    }
+
+    @Test
     void confirmedRejectionSurvivesAPowerCutOfEveryNode() {
         var time = new Timeline(1, Seeds.trace());
         Script.run(
@@ -134,6 +196,7 @@ final class ShareSimulationTest {
                                 });
                     }
                     clients.repeat(60, () -> append(clients));
+                    clients.repeat(300, () -> group.produce(3));
                     clients.repeat(2_000, () -> clients.connect().send(new Command.Roll(TOPIC)));
                     time.runFor(2_000);
                     new Faults(clients.cluster).runFor(15_000);

@@ -131,6 +131,7 @@ public record RoutedRequest(
         boolean takesEntries =
                 verb == Verb.TAKE
                         || verb == Verb.TAKER
+                        || verb == Verb.TAKEZ
                         || verb.group() == Verb.Group.SHARED_CURSOR
                                 && verb.effect() == Verb.Effect.ONCE;
         return (takesEntries || verb == Verb.WAIT) && !requester.isConnected();

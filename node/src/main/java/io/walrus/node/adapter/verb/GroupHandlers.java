@@ -55,6 +55,11 @@ public final class GroupHandlers implements VerbTable.Feature {
                 (topic, it, call) -> take(topic, it, it.take(), call),
                 it -> it.take().maxBytes(),
                 PeerCalls::limited);
+        verbs.reads(
+                GroupCommand.TakeBatches.class,
+                this::ask,
+                it -> it.take().maxBytes(),
+                PeerCalls::limited);
         verbs.routed(GroupCommand.Acknowledge.class, this::settle);
         verbs.routed(GroupCommand.AcknowledgeInTransaction.class, this::settle);
         verbs.routed(GroupCommand.GiveBack.class, this::settle);

@@ -36,6 +36,9 @@ public final class GroupRequests {
         if (command instanceof GroupCommand.TakeRecords records) {
             return taken(group.take(optionsOf(records.take(), true), isConnected));
         }
+        if (command instanceof GroupCommand.TakeBatches batches) {
+            return taken(group.take(optionsOf(batches), isConnected));
+        }
         if (command instanceof GroupCommand.GiveBack back) {
             return group.giveBack(back.receipts(), back.delayMillis())
                     .thenApply(PeerCalls.LATE::encode);
@@ -70,6 +73,17 @@ public final class GroupRequests {
 
     private static TakeOptions optionsOf(GroupCommand.Take take, boolean asRecords) {
         return new TakeOptions(take.maxEntries(), take.maxBytes(), take.holdMillis(), asRecords);
+    }
+
+    private static TakeOptions optionsOf(GroupCommand.TakeBatches batches) {
+        GroupCommand.Take take = batches.take();
+        return new TakeOptions(
+                take.maxEntries(),
+                take.maxBytes(),
+                take.holdMillis(),
+                true,
+                batches.codecs(),
+                batches.enoughEntries());
     }
 
     private static CompletionStage<Reply> taken(CompletionStage<List<Buffer>> entries) {

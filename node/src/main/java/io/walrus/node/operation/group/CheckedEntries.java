@@ -1,5 +1,6 @@
 package io.walrus.node.operation.group;
 
+import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.segment.Reason;
@@ -14,6 +15,8 @@ import io.walrus.protocol.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one incarnation of a topic for a group. Once that topic is deleted, a read fails with
@@ -32,9 +35,13 @@ final class CheckedEntries implements EntrySource {
     }
 
     @Override
-    public CompletionStage<ReadBatch> read(CursorPosition from, int entriesMax, int bytesMax) {
+    public CompletionStage<ReadBatch> read(
+            CursorPosition from,
+            int entriesMax,
+            int bytesMax,
+            @Nullable Predicate<WholeBatch> whole) {
         return CompletableFuture.completedFuture(from)
-                .thenCompose(place -> source.read(place, entriesMax, bytesMax))
+                .thenCompose(place -> source.read(place, entriesMax, bytesMax, whole))
                 .handle(
                         (found, failure) -> {
                             if (!topic.isIn(metadata.view())) {

@@ -1,5 +1,6 @@
 package io.walrus.node.operation.group;
 
+import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
@@ -15,6 +16,8 @@ import io.walrus.protocol.Reply;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads entries of one topic, on whichever node has them. A group's own state is read as plain
@@ -32,20 +35,34 @@ public interface EntrySource {
     /**
      * Reads like {@link TopicReads#collect}. Only a segment that an operator has given up ends a
      * read as lost. At a missing one, the read fails with {@code NO_LEADER}, so the group waits.
+     *
+     * @param whole selects the batches that are returned as one entry each; null for none
      */
-    CompletionStage<ReadBatch> read(CursorPosition from, int entriesMax, int bytesMax);
+    CompletionStage<ReadBatch> read(
+            CursorPosition from,
+            int entriesMax,
+            int bytesMax,
+            @Nullable Predicate<WholeBatch> whole);
+
+    /** Reads single entries. */
+    default CompletionStage<ReadBatch> read(CursorPosition from, int entriesMax, int bytesMax) {
+        return read(from, entriesMax, bytesMax, null);
+    }
 
     /** Returns the source for one incarnation of a topic. */
     static EntrySource of(
             TopicReads reads, MetadataService metadata, StoredTopic topic, EntryForm form) {
-        return (from, entriesMax, bytesMax) -> {
+        return (from, entriesMax, bytesMax, whole) -> {
             Optional<TopicMetadata> known = topic.knownIn(metadata.view());
             if (known.isEmpty()) {
                 return Refusals.failed(Reply.Err.unknownTopic(topic.name()));
             }
             // Unlike READ, a group passes a segment that was given up before its seal as empty.
             CursorPosition start = TopicReads.skipSealedEnds(known.get(), from);
-            return reads.collect(known.get(), start, EntryCollector.of(form, entriesMax, bytesMax))
+            return reads.collect(
+                            known.get(),
+                            start,
+                            EntryCollector.of(form, entriesMax, bytesMax).takingWhole(whole))
                     .exceptionallyCompose(
                             failure -> {
                                 Reply.Err err = Refusals.of(failure);

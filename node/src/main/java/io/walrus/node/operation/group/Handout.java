@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -24,12 +25,16 @@ final class Handout {
     private final TakeOptions take;
     private final long nowMillis;
     private final List<PlacedEntry> given = new ArrayList<>();
+
+    /** The entries that are given, blocked or delayed. */
     private final List<PlacedEntry> seen = new ArrayList<>();
+
     private final Set<Integer> newKeys = new HashSet<>();
 
-    /** The not-before times of delayed entries, by their index in {@link #seen}. */
-    private final Map<Integer, Long> delays = new HashMap<>();
+    /** The not-before times of delayed entries, by their places. */
+    private final Map<Long, Long> delays = new HashMap<>();
 
+    private int count;
     private long bytes;
 
     Handout(GroupState state, TakeOptions take, long nowMillis) {
@@ -43,8 +48,9 @@ final class Handout {
         return (state.pending().deliveries(entry.place()) == 0 && delay(entry)) || give(entry);
     }
 
-    /** Offers the next new entry. Returns false if the worker has no room for it. */
+    /** Offers the next new entry or batch. Returns false if the worker has no room for it. */
     boolean offerNew(PlacedEntry entry) {
+
         if (entry.key() != KeyQueues.NO_KEY
                 && (state.pending().hasKey(entry.key()) || !newKeys.add(entry.key()))) {
             seen.add(entry);
@@ -58,17 +64,21 @@ final class Handout {
         if (notBefore == TopicRecord.NO_TIME || notBefore <= nowMillis) {
             return false;
         }
-        delays.put(seen.size(), notBefore);
+        delays.put(entry.place(), notBefore);
         seen.add(entry);
         return true;
     }
 
     private boolean give(PlacedEntry entry) {
         int size = take.asRecords() ? entry.stored().length() : entry.bytes();
-        if (!given.isEmpty()
-                && (given.size() >= take.maxEntries() || bytes + size > take.maxBytes())) {
+        int total = count + entry.count();
+        if (count > 0
+                && (count >= take.enoughEntries()
+                        || total > take.maxEntries()
+                        || bytes + size > take.maxBytes())) {
             return false;
         }
+        count = total;
         bytes += size;
         given.add(entry);
         seen.add(entry);
@@ -81,15 +91,25 @@ final class Handout {
     }
 
     GroupChange change() {
+        var places = new long[count + seen.size() - given.size()];
+        int index = 0;
+        for (PlacedEntry entry : seen) {
+            for (long place = entry.place(), end = entry.end(); place < end; place++) {
+                places[index++] = place;
+            }
+        }
+        // A group that has keys reads no batches.
         boolean hasKeys = seen.stream().anyMatch(entry -> entry.key() != KeyQueues.NO_KEY);
-        var notBefore = new long[delays.isEmpty() ? 0 : seen.size()];
-        delays.forEach((index, millis) -> notBefore[index] = millis);
         return new GroupChange(
                 GroupChange.Kind.TAKE,
                 nowMillis + take.holdMillis(),
-                seen.stream().mapToLong(PlacedEntry::place).toArray(),
+                places,
                 hasKeys ? seen.stream().mapToInt(PlacedEntry::key).toArray() : new int[0],
-                notBefore);
+                delays.isEmpty()
+                        ? new long[0]
+                        : Arrays.stream(places)
+                                .map(place -> delays.getOrDefault(place, 0L))
+                                .toArray());
     }
 
     /** The entries for the worker, each after its receipt. Apply the {@link #change} first. */

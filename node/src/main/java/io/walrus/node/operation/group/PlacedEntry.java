@@ -1,14 +1,18 @@
 package io.walrus.node.operation.group;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.PlacedBatch;
+import io.walrus.internal.WholeBatch;
+import io.walrus.node.storage.format.Payloads;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 
 /**
- * An entry and its packed place. The entry stays encoded, because most requests only copy it.
+ * An entry and its packed place, or a whole batch and that of its first entry. The entry stays
+ * encoded, because most requests only copy it.
  *
- * @param stored an encoded {@link StoredRecord}
+ * @param stored an encoded {@link StoredRecord}, or a {@link PlacedBatch} in its place
  * @param key the {@link EntryKey} of a new entry in a group that is ordered by key, and otherwise
  *     {@link KeyQueues#NO_KEY}
  */
@@ -18,6 +22,24 @@ record PlacedEntry(long place, Buffer stored, int key) {
 
     PlacedEntry(long place, Buffer stored) {
         this(place, stored, KeyQueues.NO_KEY);
+    }
+
+    boolean isBatch() {
+        return PlacedBatch.isInPlaceOf(stored);
+    }
+
+    WholeBatch batch() {
+        return PlacedBatch.readInPlaceOf(Payloads.viewOf(stored, 0).slice());
+    }
+
+    /** The number of entries, whose places are consecutive. */
+    int count() {
+        return isBatch() ? batch().count() : 1;
+    }
+
+    /** The place after the last entry. */
+    long end() {
+        return place + count();
     }
 
     TopicRecord record() {
@@ -40,7 +62,7 @@ record PlacedEntry(long place, Buffer stored, int key) {
 
     /** The time before which the entry must not be delivered, or {@link TopicRecord#NO_TIME}. */
     long notBeforeMillis() {
-        return (flags() & RecordFormat.NOT_BEFORE) == 0
+        return (flags() & RecordFormat.NOT_BEFORE) == 0 || isBatch()
                 ? TopicRecord.NO_TIME
                 : record().notBeforeMillis();
     }

@@ -1,6 +1,7 @@
 package io.walrus.node.operation.group;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.read.ReadBatch;
@@ -16,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 
 /**
  * Reads the next entries of the topic that no worker has taken yet. If the node has memory to
@@ -31,6 +33,9 @@ final class ReadAhead {
      * for.
      */
     private static final int SEARCH_BYTES_MIN = 64 << 10;
+
+    /** What is left of a read is short if it is less than an eighth. */
+    private static final int SHORT_REST_DIVISOR = 8;
 
     private record Found(ReadBatch batch, List<PlacedEntry> entries) {}
 
@@ -51,23 +56,25 @@ final class ReadAhead {
 
     /**
      * Returns the entries from the group's next new one on: at least one, unless there is none or
-     * the group has no room for it. The result may exceed both limits. The group moves past the
-     * removed entries, lost entries and holes before them.
+     * the group has no room for it. The result may exceed both limits, but the worker can take each
+     * of its batches whole. The group moves past the removed entries, lost entries and holes before
+     * them.
      */
-    CompletionStage<List<PlacedEntry>> read(int wanted, int bytesWanted) {
+    CompletionStage<List<PlacedEntry>> read(TakeOptions wanted) {
         missed.skipRemoved();
-        int sought = hasDelays ? EntrySource.ENTRIES_MAX : wanted;
+        int sought = hasDelays ? EntrySource.ENTRIES_MAX : wanted.maxEntries();
         int room = room(sought);
         long next = store.with(GroupState::next);
         if (room == 0) {
             return CompletableFuture.completedFuture(List.of());
         }
-        List<PlacedEntry> kept = keptFrom(next);
+        TakeOptions take = wanted.limitedTo(Math.min(room, wanted.maxEntries()), wanted.maxBytes());
+        List<PlacedEntry> kept = first(keptFrom(next, take), room, take);
         if (!kept.isEmpty()) {
-            return CompletableFuture.completedFuture(first(kept, room));
+            return CompletableFuture.completedFuture(kept);
         }
         memory.release(this);
-        return readTopic(next, room, bytesWanted)
+        return readTopic(next, room, take)
                 .thenCompose(
                         found -> {
                             ReadBatch batch = found.batch();
@@ -79,9 +86,9 @@ final class ReadAhead {
                                 missed.skipNew(next, start);
                             }
                             return batch.stop() == Stop.LOST
-                                    ? read(wanted, bytesWanted)
+                                    ? read(wanted)
                                     : CompletableFuture.completedFuture(
-                                            first(found.entries(), room));
+                                            first(found.entries(), room, take));
                         });
     }
 
@@ -120,8 +127,11 @@ final class ReadAhead {
                 state -> memory.mayGrow(state.pending().bytes()) ? state.room(wanted) : 0);
     }
 
-    /** The kept entries from a place on; none unless they include all that follow it. */
-    private List<PlacedEntry> keptFrom(long place) {
+    /**
+     * The kept entries from a place on; none unless they include all that follow it. A short rest
+     * is cheaper to read again than to deliver with a request of its own.
+     */
+    private List<PlacedEntry> keptFrom(long place, TakeOptions take) {
         List<PlacedEntry> kept = memory.kept(this);
         int index =
                 Collections.binarySearch(
@@ -129,23 +139,32 @@ final class ReadAhead {
                         new PlacedEntry(place, Buffer.buffer(0)),
                         Comparator.comparingLong(PlacedEntry::place));
         int from = index >= 0 ? index : -index - 1;
-        return index == -1 ? List.of() : kept.subList(from, kept.size());
+        if (index == -1 || from == kept.size() || (index < 0 && kept.get(from - 1).end() > place)) {
+            return List.of();
+        }
+        long end = kept.get(kept.size() - 1).end();
+        long restMin =
+                Math.min(take.maxEntries(), (end - kept.get(0).place()) / SHORT_REST_DIVISOR);
+        return end - kept.get(from).place() < restMin ? List.of() : kept.subList(from, kept.size());
     }
 
-    private CompletionStage<Found> readTopic(long next, int room, int bytesWanted) {
+    private CompletionStage<Found> readTopic(long next, int room, TakeOptions take) {
         boolean isByKey = store.with(GroupState::isByKey);
         CursorPosition from = PackedPlace.position(next);
+        Predicate<WholeBatch> whole = isByKey || take.codecs() == 0 ? null : take::takesWhole;
         Reservation reserved = memory.readAhead().newReservation();
         if (!reserved.tryAdd(RESERVED_BYTES)) {
             reserved.close();
             int bytes =
-                    isByKey || hasDelays ? Math.max(bytesWanted, SEARCH_BYTES_MIN) : bytesWanted;
-            return source.read(from, Math.min(room, EntrySource.ENTRIES_MAX), bytes)
+                    isByKey || hasDelays
+                            ? Math.max(take.maxBytes(), SEARCH_BYTES_MIN)
+                            : take.maxBytes();
+            return source.read(from, Math.min(room, EntrySource.ENTRIES_MAX), bytes, whole)
                     .thenApply(batch -> new Found(batch, placed(batch, isByKey)));
         }
         return reserved.closeAfter(
                 () ->
-                        source.read(from, EntrySource.ENTRIES_MAX, EntrySource.BYTES_MAX)
+                        source.read(from, EntrySource.ENTRIES_MAX, EntrySource.BYTES_MAX, whole)
                                 .thenApply(
                                         batch -> new Found(batch, keep(placed(batch, isByKey)))));
     }
@@ -179,7 +198,17 @@ final class ReadAhead {
         return entries;
     }
 
-    private static List<PlacedEntry> first(List<PlacedEntry> entries, int countMax) {
-        return entries.subList(0, Math.min(entries.size(), countMax));
+    /** Stops before a batch that was read for another worker, and does not suit this one. */
+    private static List<PlacedEntry> first(List<PlacedEntry> entries, int room, TakeOptions take) {
+        int size = 0;
+        int left = room;
+        for (PlacedEntry entry : entries) {
+            left -= entry.count();
+            if (left < 0 || (entry.isBatch() && !take.takesWhole(entry.batch()))) {
+                break;
+            }
+            size++;
+        }
+        return entries.subList(0, size);
     }
 }

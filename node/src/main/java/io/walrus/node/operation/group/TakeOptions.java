@@ -1,8 +1,42 @@
 package io.walrus.node.operation.group;
 
+import io.walrus.internal.PlacedBatch;
+import io.walrus.internal.WholeBatch;
+
 /**
  * What a worker asks for when it takes entries.
  *
  * @param asRecords whether it gets stored records instead of plain payloads
+ * @param codecs those of the Kafka batches that it takes whole, as READZ names them; 0 for none
+ * @param enoughEntries the number at which the reply ends. Only its last batch may pass that
  */
-public record TakeOptions(int maxEntries, int maxBytes, int holdMillis, boolean asRecords) {}
+public record TakeOptions(
+        int maxEntries,
+        int maxBytes,
+        int holdMillis,
+        boolean asRecords,
+        int codecs,
+        int enoughEntries) {
+    /** Creates options without batches. */
+    public TakeOptions(int maxEntries, int maxBytes, int holdMillis, boolean asRecords) {
+        this(maxEntries, maxBytes, holdMillis, asRecords, 0, maxEntries);
+    }
+
+    /** Returns the same options with other limits. */
+    public TakeOptions limitedTo(int entries, int bytes) {
+        return new TakeOptions(
+                entries, bytes, holdMillis, asRecords, codecs, Math.min(entries, enoughEntries));
+    }
+
+    /** Returns the options for a coordinator that may not know batches. */
+    public TakeOptions withoutBatches() {
+        return new TakeOptions(enoughEntries, maxBytes, holdMillis, asRecords);
+    }
+
+    boolean takesWhole(WholeBatch batch) {
+        return PlacedBatch.isReadable(codecs, batch)
+                && batch.count() <= maxEntries
+                && batch.encodedBytes() <= maxBytes
+                && batch.isLikeProduced();
+    }
+}

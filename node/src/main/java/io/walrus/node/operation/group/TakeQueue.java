@@ -146,7 +146,7 @@ final class TakeQueue {
         }
         try {
             missed.skipPending();
-            Claim claim = claim(waiting.take().maxEntries());
+            Claim claim = claim(waiting.take().enoughEntries());
             return reader.read(List.copyOf(claim.dueMillis().keySet()), waiting.bytesMax())
                     .thenCompose(
                             due ->
@@ -197,10 +197,12 @@ final class TakeQueue {
     private CompletionStage<List<PlacedEntry>> readNew(Claim claim, Found due, Waiting waiting) {
         int wanted = waiting.take().maxEntries() - due.entries().size();
         long bytesLeft = waiting.bytesMax() - due.bytes();
-        if (wanted <= 0 || bytesLeft <= 0 || due.size() < claim.dueMillis().size()) {
+        if (due.entries().size() >= waiting.take().enoughEntries()
+                || bytesLeft <= 0
+                || due.size() < claim.dueMillis().size()) {
             return CompletableFuture.completedFuture(List.of());
         }
-        return ahead.read(wanted, (int) bytesLeft)
+        return ahead.read(waiting.take().limitedTo(wanted, (int) bytesLeft))
                 .exceptionallyCompose(
                         failure ->
                                 due.entries().isEmpty()

@@ -7,6 +7,7 @@ import io.walrus.internal.OffsetsChange;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
 import io.walrus.node.operation.group.GroupSettings;
+import io.walrus.node.operation.group.TakeOptions;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.node.routing.IndexedTimestamp;
 import io.walrus.node.routing.PeerCall;
@@ -54,7 +55,7 @@ public final class PeerCalls {
             new ReplyCodec<>(
                     hasEntry -> hasEntry ? Reply.ok() : Reply.empty(), Reply.Ok.class::isInstance);
 
-    /** TAKE and TAKER: the entries after their receipts. */
+    /** TAKE, TAKER and TAKEZ: the entries after their receipts. */
     public static final ReplyCodec<List<Buffer>> TAKEN =
             new ReplyCodec<>(
                     entries -> entries.isEmpty() ? Reply.empty() : new Reply.Entries(entries),
@@ -69,10 +70,16 @@ public final class PeerCalls {
                                     : new Reply.Entries(late.stream().map(Receipt::write).toList()),
                     reply -> entriesIn(reply).stream().map(Receipt::of).toList());
 
-    public static final ReplySize TAKE_SIZE =
+    public static final ReplySize TAKER_SIZE =
             ReplySize.of(
                     GroupCommand.TakeRecords.class,
                     records -> records.take().maxBytes(),
+                    PeerCalls::limited);
+
+    public static final ReplySize TAKEZ_SIZE =
+            ReplySize.of(
+                    GroupCommand.TakeBatches.class,
+                    batches -> batches.take().maxBytes(),
                     PeerCalls::limited);
 
     private PeerCalls() {}
@@ -202,16 +209,22 @@ public final class PeerCalls {
     }
 
     public static PeerCall<List<Buffer>> take(
-            WorkQueue queue, int entriesMax, int bytesMax, int holdMillis, int waitMillis) {
+            WorkQueue queue, TakeOptions options, int waitMillis) {
         var take =
                 new GroupCommand.Take(
                         queue.partition().name(),
                         queue.group(),
-                        entriesMax,
-                        bytesMax,
-                        holdMillis,
+                        options.maxEntries(),
+                        options.maxBytes(),
+                        options.holdMillis(),
                         waitMillis);
-        return to(queue, new GroupCommand.TakeRecords(take), TAKEN);
+        return to(
+                queue,
+                options.codecs() == 0
+                        ? new GroupCommand.TakeRecords(take)
+                        : new GroupCommand.TakeBatches(
+                                take, options.codecs(), options.enoughEntries()),
+                TAKEN);
     }
 
     public static GroupCommand.Take limited(GroupCommand.Take take, int bytes) {
@@ -226,6 +239,11 @@ public final class PeerCalls {
 
     public static GroupCommand.TakeRecords limited(GroupCommand.TakeRecords records, int bytes) {
         return new GroupCommand.TakeRecords(limited(records.take(), bytes));
+    }
+
+    public static GroupCommand.TakeBatches limited(GroupCommand.TakeBatches batches, int bytes) {
+        return new GroupCommand.TakeBatches(
+                limited(batches.take(), bytes), batches.codecs(), batches.enoughEntries());
     }
 
     public static PeerCall<Void> acknowledge(WorkQueue queue, List<Receipt> receipts) {

@@ -3,6 +3,7 @@ package io.walrus.node.operation.plane;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.node.operation.group.GroupSettings;
+import io.walrus.node.operation.group.TakeOptions;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Requester;
 import io.walrus.protocol.Receipt;
@@ -29,11 +30,10 @@ public interface WorkQueues {
     CompletionStage<Void> delete(StoredTopic partition, String group);
 
     /**
-     * Takes stored records, each after its {@link Receipt}. It waits neither for entries nor for a
-     * leader.
+     * Takes stored records and any batches, each after its {@link Receipt}. It waits neither for
+     * entries nor for a leader.
      */
-    CompletionStage<List<Buffer>> take(
-            WorkQueue queue, int entriesMax, int bytesMax, int holdMillis, Requester requester);
+    CompletionStage<List<Buffer>> take(WorkQueue queue, TakeOptions options, Requester requester);
 
     /**
      * Waits in line with the group's other workers, and repeats an attempt whenever there may be an

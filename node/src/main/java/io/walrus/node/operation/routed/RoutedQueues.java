@@ -2,6 +2,7 @@ package io.walrus.node.operation.routed;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
@@ -101,10 +102,13 @@ public final class RoutedQueues implements WorkQueues {
 
     @Override
     public CompletionStage<List<Buffer>> take(
-            WorkQueue queue, int entriesMax, int bytesMax, int holdMillis, Requester requester) {
+            WorkQueue queue, TakeOptions wanted, Requester requester) {
+        boolean hasBatches =
+                wanted.codecs() != 0 && metadata.view().featureLevel() >= FeatureLevel.OWNERSHIP;
+        TakeOptions asked = hasBatches ? wanted : wanted.withoutBatches();
         Route.Operation<List<Buffer>> take =
                 (topic, call) -> {
-                    var options = new TakeOptions(entriesMax, call.bytesMax(), holdMillis, true);
+                    TakeOptions options = asked.limitedTo(asked.maxEntries(), call.bytesMax());
                     routed.onCoordinator(
                             topic,
                             queue.group(),
@@ -112,8 +116,11 @@ public final class RoutedQueues implements WorkQueues {
                             stepOf(topic, one -> one.take(options, requester::isConnected)));
                 };
         return router.callAtOnce(
-                PeerCalls.take(queue, entriesMax, bytesMax, holdMillis, 0),
-                new Route<>(PeerCalls.TAKEN, PeerCalls.TAKE_SIZE, take),
+                PeerCalls.take(queue, asked, 0),
+                new Route<>(
+                        PeerCalls.TAKEN,
+                        hasBatches ? PeerCalls.TAKEZ_SIZE : PeerCalls.TAKER_SIZE,
+                        take),
                 requester);
     }
 
@@ -126,7 +133,7 @@ public final class RoutedQueues implements WorkQueues {
             Supplier<CompletionStage<List<Buffer>>> attempt,
             CompletionStage<?> ended) {
         return call(
-                PeerCalls.take(queue, 1, 1, 1, millisMax),
+                PeerCalls.take(queue, new TakeOptions(1, 1, 1, true), millisMax),
                 requester,
                 (topic, call) -> {
                     LongTakes.Worker worker = join(topic, queue.group(), call, attempt);

@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Copies the entries of one read into a {@link ReadBatch}: the first, and as many more as fit. */
@@ -51,9 +52,10 @@ public final class EntryCollector implements RecordSink {
     /** The offset after the last entry. */
     private long end;
 
-    /** The codecs of the batches that it takes, and of those that count as compressed. */
-    private int codecs;
+    /** Selects the batches that it takes whole; null if it takes none. */
+    private @Nullable Predicate<WholeBatch> isWanted;
 
+    /** The codecs of the batches that count as compressed. */
     private int relayed;
 
     /** See {@link PlacedBatch#targetBytes}. */
@@ -111,10 +113,18 @@ public final class EntryCollector implements RecordSink {
     public static EntryCollector withBatches(
             int entriesMax, int bytesMax, Reach reach, int codecs, int relayed) {
         var collector = new EntryCollector(EntryForm.PLACED, entriesMax, bytesMax, reach);
-        collector.codecs = PlacedBatch.withoutTarget(codecs);
+        if (PlacedBatch.withoutTarget(codecs) != 0) {
+            collector.takingWhole(batch -> PlacedBatch.isReadable(codecs, batch));
+        }
         collector.targetBytes = PlacedBatch.targetBytes(codecs);
         collector.relayed = relayed;
         return collector;
+    }
+
+    /** Makes each of these batches one of the {@link #entries}, which must have topic offsets. */
+    public EntryCollector takingWhole(@Nullable Predicate<WholeBatch> batches) {
+        isWanted = batches;
+        return this;
     }
 
     /** Makes the entries of a compacted segment get the places that they have in this view. */
@@ -174,7 +184,7 @@ public final class EntryCollector implements RecordSink {
 
     @Override
     public Choice offerBatch(long storedOffset, long appendedMillis, WholeBatch batch) {
-        if (!PlacedBatch.isReadable(codecs, batch)) {
+        if (isWanted == null || !isWanted.test(batch)) {
             return Choice.EXPAND;
         }
         long offset = offsetInPart(storedOffset);
@@ -190,7 +200,9 @@ public final class EntryCollector implements RecordSink {
                 || (!mayExceedTarget && exceedsTarget(batch.encodedBytes()))) {
             return count == 0 ? Choice.EXPAND : Choice.STOP;
         }
-        entries.add(new PlacedBatch(offset, appendedMillis, topicOffsetOf(offset), batch).encode());
+        Buffer placed =
+                new PlacedBatch(offset, appendedMillis, topicOffsetOf(offset), batch).encode();
+        entries.add(form == EntryForm.PLACED ? placed : placed.slice(Long.BYTES, placed.length()));
         added(offset, batch.count(), length);
         end = offset + batch.offsetCount();
         compressedBytes += batch.encodedBytes();
@@ -240,7 +252,7 @@ public final class EntryCollector implements RecordSink {
     @Override
     public int entriesMax() {
         // The log would divide the batch that exceeds the limit, but a long read stops before it.
-        return codecs != 0 && entriesMax == Command.BATCH_ENTRIES_MAX
+        return isWanted != null && entriesMax == Command.BATCH_ENTRIES_MAX
                 ? Integer.MAX_VALUE
                 : entriesMax;
     }

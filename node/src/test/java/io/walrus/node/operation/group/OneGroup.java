@@ -433,7 +433,7 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
 
     /** Finds the segment by the topic's name, as the node does. */
     private EntrySource source(StoredTopic topic, boolean asRecords) {
-        return (place, entriesMax, bytesMax) -> {
+        return (place, entriesMax, bytesMax, whole) -> {
             if (readFailure != null) {
                 return CompletableFuture.failedStage(readFailure);
             }

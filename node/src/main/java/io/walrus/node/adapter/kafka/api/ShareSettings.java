@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.errors.InvalidGroupIdException;
 import org.apache.kafka.coordinator.group.GroupConfig;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,11 @@ public record ShareSettings(
                         ? OptionalInt.of(parsed.shareDeliveryCountLimit())
                         : OptionalInt.empty(),
                 parsed.getString(GroupConfig.SHARE_AUTO_OFFSET_RESET_CONFIG));
+    }
+
+    /** Returns when a hold ends that begins at this time. */
+    public long endOfHold(long startNanos) {
+        return startNanos + TimeUnit.MILLISECONDS.toNanos(holdMillis);
     }
 
     /** Asks the group's coordinator. */

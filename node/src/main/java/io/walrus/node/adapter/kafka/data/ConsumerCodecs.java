@@ -14,6 +14,7 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.network.ClientInformation;
+import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * Decides which stored batches a consumer may get without being expanded. The protocol does not
@@ -38,7 +39,9 @@ record ConsumerCodecs(Set<BatchCodec> certain, Set<BatchCodec> possible) {
 
     static ConsumerCodecs of(KafkaRequest request) {
         String name = request.context().clientInformation.softwareName();
-        Set<BatchCodec> all = request.version() >= VERSION_WITH_ZSTD ? ALL : BEFORE_ZSTD;
+        boolean isShared = request.context().header.apiKey() == ApiKeys.SHARE_FETCH;
+        Set<BatchCodec> all =
+                isShared || request.version() >= VERSION_WITH_ZSTD ? ALL : BEFORE_ZSTD;
         boolean mayBeKafkaJs =
                 request.version() == VERSION_OF_KAFKAJS
                         && name.equals(ClientInformation.UNKNOWN_NAME_OR_VERSION);

@@ -24,8 +24,9 @@ public final class DataApis {
 
     public DataApis(KafkaServices services) {
         this.services = services;
-        this.sessions = new FetchSessions(services);
-        this.shares = new ShareSessions(services);
+        var reads = new FetchReads(services);
+        this.sessions = new FetchSessions(services, reads);
+        this.shares = new ShareSessions(services, reads);
         this.pipelines = new Pipelines(services);
         this.offsets = new OffsetQueries(services);
     }

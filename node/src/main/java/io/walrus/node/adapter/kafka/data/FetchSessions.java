@@ -48,9 +48,9 @@ final class FetchSessions {
 
     private int lastId;
 
-    FetchSessions(KafkaServices services) {
+    FetchSessions(KafkaServices services, FetchReads reads) {
         this.services = services;
-        this.reads = new FetchReads(services);
+        this.reads = reads;
         this.memory =
                 new MemoryOwner()
                         .newReservation(services.memory().budget(NodeMemory.Use.READ_AHEAD));

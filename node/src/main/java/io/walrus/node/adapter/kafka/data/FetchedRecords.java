@@ -2,23 +2,17 @@ package io.walrus.node.adapter.kafka.data;
 
 import static io.walrus.internal.KafkaRecordWriter.BATCH_HEADER_BYTES;
 
-import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.BatchCodec;
 import io.walrus.internal.KafkaRecordWriter;
 import io.walrus.internal.WholeBatch;
 import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.TopicSettings;
-import io.walrus.node.adapter.kafka.api.Brokers;
 import io.walrus.node.storage.engine.BatchVisitor.Choice;
 import io.walrus.node.storage.format.EntryHeader;
-import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.storage.read.RecordSink.Isolation;
 import io.walrus.node.task.DirectBuffers;
 import io.walrus.protocol.StoredRecord;
 import java.nio.ByteBuffer;
-import java.util.NavigableMap;
 import java.util.Set;
 import java.util.function.LongToIntFunction;
 import org.apache.kafka.common.record.TimestampType;
@@ -111,35 +105,6 @@ final class FetchedRecords implements RecordSink {
         this.fetchOffset = fetchOffset;
         nextOffset = fetchOffset;
         recordsEnd = fetchOffset;
-    }
-
-    /**
-     * Encodes {@link StoredRecord}s, of which there must be some, in the order of their offsets.
-     */
-    static MemoryRecords of(TopicMetadata partition, NavigableMap<Long, Buffer> byOffset) {
-        var records =
-                new FetchedRecords(new DirectBuffers(0), byOffset.firstKey(), Isolation.COMMITTED);
-        // At worst, each record has its own batch, and its headers' lengths take twice the bytes.
-        long bytesMax =
-                byOffset.values().stream()
-                        .mapToLong(one -> 2L * (one.length() + BATCH_HEADER_BYTES))
-                        .sum();
-        records.limit(
-                (int) Math.min(Integer.MAX_VALUE, bytesMax),
-                Long.MAX_VALUE,
-                byOffset.lastKey() + 1);
-        records.useAppendTime(TopicSettings.usesAppendTime(partition.settings()));
-        records.startBatch(0, Brokers.leaderEpoch(partition));
-        byOffset.forEach(
-                (offset, stored) -> {
-                    records.writer.load(
-                            Payloads.viewOf(stored, 0).slice(), StoredRecord.PREFIX_BYTES, true);
-                    if (!records.addLoaded(offset, stored.getLong(0))) {
-                        throw new IllegalStateException(
-                                "the record at offset " + offset + " did not fit its batch");
-                    }
-                });
-        return records.build();
     }
 
     /**
@@ -489,6 +454,12 @@ final class FetchedRecords implements RecordSink {
         return addLoaded(topicOffset, appendedMillis);
     }
 
+    /** Like {@link #offer}, for a {@link StoredRecord} between index 0 and the buffer's limit. */
+    boolean offerStored(long topicOffset, ByteBuffer stored) {
+        writer.load(stored, StoredRecord.PREFIX_BYTES, true);
+        return addLoaded(topicOffset, stored.getLong(0));
+    }
+
     private boolean addLoaded(long topicOffset, long appendedMillis) {
         skipTo(topicOffset);
         long timestamp = writer.timestampOr(appendedMillis);
@@ -574,7 +545,8 @@ final class FetchedRecords implements RecordSink {
         }
     }
 
-    private void growTo(int capacity) {
+    /** A caller who knows the size of the records can spare them the growing. */
+    void growTo(int capacity) {
         ByteBuffer full = out;
         space = NONE;
         out = buffers.take(capacity).put(full.slice(0, full.position()));

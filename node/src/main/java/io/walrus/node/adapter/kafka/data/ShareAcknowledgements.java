@@ -3,7 +3,6 @@ package io.walrus.node.adapter.kafka.data;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.ShareSettings;
-import io.walrus.node.adapter.kafka.data.ShareSession.Held;
 import io.walrus.node.adapter.kafka.data.ShareSession.Holding;
 import io.walrus.node.operation.plane.WorkQueue;
 import io.walrus.node.operation.plane.WorkQueues;
@@ -18,7 +17,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
@@ -38,7 +36,20 @@ final class ShareAcknowledgements {
     private static final int RECEIPTS_MAX = 1_000;
 
     /** The offsets {@code [first, last]}, with one type for all of them or one for each. */
-    record Range(long first, long last, List<Byte> types) {}
+    record Range(long first, long last, List<Byte> types) {
+        byte typeAt(long offset) {
+            return types.get(types.size() == 1 ? 0 : (int) (offset - first));
+        }
+
+        /** Returns the last offset up to a limit before the type changes. */
+        long lastOfSameType(long from, long limit) {
+            long offset = types.size() == 1 ? limit : from;
+            while (offset < limit && typeAt(offset + 1) == typeAt(from)) {
+                offset++;
+            }
+            return offset;
+        }
+    }
 
     private final KafkaServices services;
     private final KafkaRequest request;
@@ -69,7 +80,7 @@ final class ShareAcknowledgements {
         }
         Holding removed;
         try {
-            var unused = ShareFetch.find(services, request, key);
+            var unused = ShareFetch.find(services, request, new Partitions(services, request), key);
             check(ranges);
             removed = session.remove(key, ranges);
         } catch (ApiException refused) {
@@ -125,12 +136,19 @@ final class ShareAcknowledgements {
     /** Every acquired offset has a record, so a gap is one that its consumer has not seen. */
     private static Map<Byte, List<Held>> byType(List<Range> ranges, List<Held> records) {
         var byType = new TreeMap<Byte, List<Held>>();
-        Iterator<Held> next = records.iterator();
-        for (Range range : ranges) {
-            for (int i = 0; i <= range.last() - range.first(); i++) {
-                byte type = range.types().get(range.types().size() == 1 ? 0 : i);
-                byType.computeIfAbsent(type == GAP ? RELEASE : type, first -> new ArrayList<>())
-                        .add(next.next());
+        Iterator<Range> next = ranges.iterator();
+        Range range = next.next();
+        for (Held run : records) {
+            while (run.first() > range.last()) {
+                range = next.next();
+            }
+            long first = run.first();
+            while (first <= run.last()) {
+                byte type = range.typeAt(first);
+                long last = range.lastOfSameType(first, run.last());
+                byType.computeIfAbsent(type == GAP ? RELEASE : type, none -> new ArrayList<>())
+                        .add(run.within(first, last));
+                first = last + 1;
             }
         }
         return byType;
@@ -175,7 +193,7 @@ final class ShareAcknowledgements {
     /** Changes some records with as many requests as it takes, and returns the late receipts. */
     static CompletionStage<List<Receipt>> inParts(
             List<Held> records, Function<List<Receipt>, CompletionStage<List<Receipt>>> change) {
-        List<Receipt> receipts = records.stream().map(Held::receipt).toList();
+        List<Receipt> receipts = Held.receiptsOf(records);
         var parts = new ArrayList<List<Receipt>>();
         for (int from = 0; from < receipts.size(); from += RECEIPTS_MAX) {
             parts.add(receipts.subList(from, Math.min(receipts.size(), from + RECEIPTS_MAX)));
@@ -185,14 +203,10 @@ final class ShareAcknowledgements {
     }
 
     private Holding renewed(Holding some) {
-        long deadlineNanos =
-                services.scheduler().nanoTime()
-                        + TimeUnit.MILLISECONDS.toNanos(settings.holdMillis());
+        long deadlineNanos = settings.endOfHold(services.scheduler().nanoTime());
         return new Holding(
                 some.queue(),
-                some.records().stream()
-                        .map(one -> new Held(one.offset(), one.receipt(), deadlineNanos))
-                        .toList());
+                some.records().stream().map(run -> run.until(deadlineNanos)).toList());
     }
 
     /**

@@ -1,16 +1,21 @@
 package io.walrus.node.adapter.kafka.data;
 
+import static io.walrus.protocol.GroupCommand.GiveBack.UNHANDLED;
+
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.BatchCodec;
+import io.walrus.internal.PlacedBatch;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.adapter.kafka.api.KafkaReply;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.adapter.kafka.api.ShareSettings;
-import io.walrus.node.adapter.kafka.data.ShareSession.Held;
 import io.walrus.node.adapter.kafka.data.ShareSession.Holding;
 import io.walrus.node.adapter.kafka.data.ShareSession.PartitionId;
+import io.walrus.node.operation.group.TakeOptions;
 import io.walrus.node.operation.plane.WorkQueue;
 import io.walrus.node.operation.plane.WorkQueues;
 import io.walrus.node.segment.Refusals;
@@ -23,26 +28,20 @@ import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
-import io.walrus.protocol.StoredRecord;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
-import org.apache.kafka.common.message.ShareFetchResponseData.AcquiredRecords;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
 import org.apache.kafka.common.message.ShareFetchResponseData.ShareFetchableTopicResponse;
 import org.apache.kafka.common.protocol.Errors;
@@ -69,6 +68,12 @@ final class ShareFetch {
      */
     private static final int TAKE_BYTES_MAX = 1 << 20;
 
+    /**
+     * The default {@code share.acquire.mode}, in which the last batch may pass the limit of
+     * records.
+     */
+    private static final byte BATCH_OPTIMIZED = 0;
+
     private static final int WAIT_MILLIS_MAX = 60_000;
 
     /**
@@ -91,10 +96,12 @@ final class ShareFetch {
     private final ShareSession session;
     private final ShareSettings settings;
     private final WorkQueues queues;
+    private final FetchReads reads;
     private final Requester requester;
     private final Reservation replyMemory;
     private final Map<PartitionId, PartitionData> results = new LinkedHashMap<>();
 
+    private final List<FetchedRecords> encoded = new ArrayList<>();
     private volatile boolean hasReplied;
 
     /** Completes once there is a reason to reply. */
@@ -102,10 +109,12 @@ final class ShareFetch {
 
     ShareFetch(
             KafkaServices services,
+            FetchReads reads,
             KafkaRequest request,
             ShareSession session,
             ShareSettings settings) {
         this.services = services;
+        this.reads = reads;
         this.request = request;
         this.data = request.data(ShareFetchRequestData.class);
         this.session = session;
@@ -121,8 +130,8 @@ final class ShareFetch {
     }
 
     /** Returns a partition that the client may read, or throws Kafka's exception. */
-    static TopicMetadata find(KafkaServices services, KafkaRequest request, PartitionId key) {
-        var partitions = new Partitions(services, request);
+    static TopicMetadata find(
+            KafkaServices services, KafkaRequest request, Partitions partitions, PartitionId key) {
         TopicMetadata topic =
                 services.topics()
                         .topic(partitions.view(), key.topicId())
@@ -156,7 +165,9 @@ final class ShareFetch {
     }
 
     private CompletionStage<?> awaitAny(List<PartitionId> keys) {
-        List<Source> sources = keys.stream().flatMap(key -> sourceOf(key).stream()).toList();
+        var partitions = new Partitions(services, request);
+        List<Source> sources =
+                keys.stream().flatMap(key -> sourceOf(partitions, key).stream()).toList();
         int attempts =
                 Math.max(1, Math.min(ATTEMPTS_MAX, Math.min(sources.size(), data.maxRecords())));
         var portion =
@@ -199,17 +210,16 @@ final class ShareFetch {
      * Leaves out a partition that has no queue, or whose offsets are unknown until a segment is
      * sealed.
      */
-    private Optional<Source> sourceOf(PartitionId key) {
+    private Optional<Source> sourceOf(Partitions partitions, PartitionId key) {
         TopicMetadata partition;
         try {
-            partition = find(services, request, key);
+            partition = find(services, request, partitions, key);
         } catch (ApiException refused) {
             fail(key, ApiError.fromThrowable(refused));
             return Optional.empty();
         }
         // Only the leader can pin the partition. This consumer has no acknowledgements to drop.
-        if (!session.holdsAny(key)
-                && new Partitions(services, request).isLedByOtherBroker(partition)) {
+        if (!session.holdsAny(key) && partitions.isLedByOtherBroker(partition)) {
             fail(key, new ApiError(Errors.NOT_LEADER_OR_FOLLOWER));
             return Optional.empty();
         }
@@ -254,44 +264,50 @@ final class ShareFetch {
         if (hasNews.isDone()) {
             return CompletableFuture.completedStage(List.of());
         }
+        Set<BatchCodec> codecs = ConsumerCodecs.of(request).forTopic(source.partition().settings());
+        int recordsMax =
+                data.shareAcquireMode() == BATCH_OPTIMIZED
+                        ? Math.min(Command.BATCH_ENTRIES_MAX, 2 * portion.records())
+                        : portion.records();
         int reserved =
                 session.reserve(
                         source.key(),
-                        portion.records(),
+                        recordsMax,
                         settings.heldMax(),
                         services.scheduler().nanoTime());
         if (reserved == 0) {
             return Refusals.failed(ErrorCode.AT_LIMIT, "the consumer holds too many records");
         }
-        return queues.take(
-                        source.queue(), reserved, portion.bytes(), settings.holdMillis(), requester)
+        var options =
+                new TakeOptions(
+                        reserved,
+                        portion.bytes(),
+                        settings.holdMillis(),
+                        true,
+                        PlacedBatch.codecs(codecs::contains),
+                        Math.min(reserved, portion.records()));
+        return queues.take(source.queue(), options, requester)
                 .whenComplete(
                         (taken, failure) ->
                                 deliver(source, failure == null ? taken : List.of(), reserved));
     }
 
-    private void deliver(Source source, List<Buffer> taken, int reserved) {
-        long deadlineNanos =
-                services.scheduler().nanoTime()
-                        + TimeUnit.MILLISECONDS.toNanos(settings.holdMillis());
-        boolean isAllowed = taken.isEmpty() || mayRead(source);
-        // A consumer takes a record that is out of order for a gap.
-        var stored = new TreeMap<Long, Buffer>();
-        var held = new ArrayList<Held>();
-        for (Buffer entry : taken) {
-            Buffer record = Receipt.payloadOf(entry);
-            var one = new Held(record.getLong(Long.BYTES), Receipt.of(entry), deadlineNanos);
-            held.add(one);
-            stored.put(one.offset(), record);
-        }
-        held.sort(Comparator.comparingLong(Held::offset));
-        int unknown =
-                (int) held.stream().filter(one -> one.offset() == StoredRecord.NO_OFFSET).count();
-        List<Held> sent = isAllowed ? held.subList(unknown, held.size()) : List.of();
-        boolean isSent = send(source, sent, stored.tailMap(0L, true), reserved);
-        giveBack(source, isSent ? held.subList(0, unknown) : held);
+    private void deliver(Source source, List<Buffer> entries, int reserved) {
+        var taken = new TakenRecords(entries, settings.endOfHold(services.scheduler().nanoTime()));
+        boolean isSent = send(source, taken, !entries.isEmpty() && mayRead(source), reserved);
+        giveBack(
+                source,
+                taken.withoutOffsets().stream().map(receipt -> explained(source, receipt)).toList(),
+                PAUSE_MILLIS);
         if (isSent) {
             hasNews.complete(null);
+        } else {
+            giveBack(
+                    source,
+                    Held.receiptsOf(taken.held()).stream()
+                            .map(receipt -> receipt.because(UNHANDLED))
+                            .toList(),
+                    0);
         }
     }
 
@@ -301,60 +317,35 @@ final class ShareFetch {
     }
 
     /**
-     * No consumer has seen these records, so the delivery does not count. An exception is a
-     * redriven record that has lost both its segment and its offset, which would otherwise never
-     * leave the queue.
+     * A delivery that no consumer has seen does not count. An exception is a redriven record that
+     * has lost both its segment and its offset, which would otherwise never leave the queue.
      */
-    private void giveBack(Source source, List<Held> unsent) {
-        if (unsent.isEmpty()) {
-            return;
+    private static Receipt explained(Source source, Receipt withoutOffset) {
+        return withoutOffset.because(
+                source.partition().isRemoved(withoutOffset.segment())
+                        ? "it has no offset, so a share consumer cannot receive it"
+                        : UNHANDLED);
+    }
+
+    private void giveBack(Source source, List<Receipt> unsent, int delayMillis) {
+        if (!unsent.isEmpty()) {
+            var unused = queues.giveBack(source.queue(), unsent, delayMillis);
         }
-        Function<Held, Receipt> explained =
-                one ->
-                        one.receipt()
-                                .because(
-                                        one.offset() == StoredRecord.NO_OFFSET
-                                                        && source.partition()
-                                                                .isRemoved(one.receipt().segment())
-                                                ? "it has no offset, so a share consumer cannot receive it"
-                                                : GroupCommand.GiveBack.UNHANDLED);
-        int delayMillis = unsent.get(0).offset() == StoredRecord.NO_OFFSET ? PAUSE_MILLIS : 0;
-        var unused =
-                queues.giveBack(
-                        source.queue(), unsent.stream().map(explained).toList(), delayMillis);
     }
 
     /** Uses the session's reservation, and returns whether the reply has got any records. */
     private synchronized boolean send(
-            Source source, List<Held> offered, NavigableMap<Long, Buffer> stored, int reserved) {
-        List<Held> held = hasReplied ? List.of() : offered;
+            Source source, TakenRecords taken, boolean isAllowed, int reserved) {
+        List<Held> held = isAllowed && !hasReplied ? taken.held() : List.of();
         if (!session.hold(source.key(), new Holding(source.queue(), held), reserved)
                 || held.isEmpty()) {
             return false;
         }
-        MemoryRecords records = FetchedRecords.of(source.partition(), stored);
-        replyMemory.add(records.sizeInBytes());
-        resultOf(source.key()).setRecords(records).setAcquiredRecords(rangesOf(held));
+        FetchedRecords records = taken.encode(reads, source.partition());
+        encoded.add(records);
+        replyMemory.add(records.bytes());
+        resultOf(source.key()).setRecords(records.build()).setAcquiredRecords(taken.acquired());
         return true;
-    }
-
-    private static List<AcquiredRecords> rangesOf(List<Held> held) {
-        var ranges = new ArrayList<AcquiredRecords>();
-        AcquiredRecords last = null;
-        for (Held one : held) {
-            short deliveries = (short) Math.min(Short.MAX_VALUE, one.receipt().deliveries());
-            if (last == null
-                    || last.lastOffset() + 1 != one.offset()
-                    || last.deliveryCount() != deliveries) {
-                last =
-                        new AcquiredRecords()
-                                .setFirstOffset(one.offset())
-                                .setDeliveryCount(deliveries);
-                ranges.add(last);
-            }
-            last.setLastOffset(one.offset());
-        }
-        return ranges;
     }
 
     private CompletionStage<Void> pauseSince(long startNanos) {
@@ -392,7 +383,7 @@ final class ShareFetch {
                                 .setRecords(MemoryRecords.EMPTY));
     }
 
-    synchronized ShareFetchResponseData reply() {
+    synchronized KafkaReply reply() {
         hasReplied = true;
         var reply = new ShareFetchResponseData().setAcquisitionLockTimeoutMs(settings.holdMillis());
         results.forEach(
@@ -406,6 +397,12 @@ final class ShareFetch {
                     result.currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
                     topic.partitions().add(result);
                 });
-        return reply;
+        return new KafkaReply.Message(reply, this::release);
+    }
+
+    /** Ends the fetch, after which the records of its reply must not be read. */
+    synchronized void release() {
+        hasReplied = true;
+        encoded.forEach(FetchedRecords::release);
     }
 }

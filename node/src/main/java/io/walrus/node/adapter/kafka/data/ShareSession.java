@@ -2,15 +2,12 @@ package io.walrus.node.adapter.kafka.data;
 
 import io.walrus.node.operation.plane.WorkQueue;
 import io.walrus.node.segment.LeaderPins;
-import io.walrus.protocol.Receipt;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.errors.InvalidShareSessionEpochException;
@@ -29,19 +26,22 @@ import org.jspecify.annotations.Nullable;
 final class ShareSession {
     private static final int SESSION_BYTES = 1_024;
     private static final int PARTITION_BYTES = 256;
+
+    /** An acknowledgement can leave each record in a run of its own. */
     private static final int RECORD_BYTES = 128;
 
     /** A partition, as requests name it. */
     record PartitionId(Uuid topicId, int index) {}
 
-    /** A delivered record, and the end of its hold. */
-    record Held(long offset, Receipt receipt, long deadlineNanos) {}
-
     /** Some records of one queue. */
-    record Holding(WorkQueue queue, List<Held> records) {}
+    record Holding(WorkQueue queue, List<Held> records) {
+        int count() {
+            return Held.countOf(records);
+        }
+    }
 
     private static final class Source {
-        final NavigableMap<Long, Held> held = new TreeMap<>();
+        final HeldRecords held = new HeldRecords();
         @Nullable WorkQueue queue;
         boolean isFetched = true;
     }
@@ -112,7 +112,7 @@ final class ShareSession {
                 continue;
             }
             dropExpired(source, nowNanos);
-            if (source.held.isEmpty()) {
+            if (source.held.count() == 0) {
                 useQueue(source, null);
                 discharge(PARTITION_BYTES);
                 all.remove();
@@ -138,8 +138,7 @@ final class ShareSession {
             pins.release(source.queue.partition());
         }
         source.queue = queue;
-        discharge((long) RECORD_BYTES * source.held.size());
-        source.held.clear();
+        discharge((long) RECORD_BYTES * Held.countOf(source.held.removeAll()));
     }
 
     /**
@@ -151,11 +150,11 @@ final class ShareSession {
         if (source == null) {
             return 0;
         }
-        if (source.held.size() + wanted <= heldMax && tryCharge((long) RECORD_BYTES * wanted)) {
+        if (source.held.count() + wanted <= heldMax && tryCharge((long) RECORD_BYTES * wanted)) {
             return wanted;
         }
         dropExpired(source, nowNanos);
-        int count = Math.max(0, Math.min(wanted, heldMax - source.held.size()));
+        int count = Math.max(0, Math.min(wanted, heldMax - source.held.count()));
         while (count > 0 && !tryCharge((long) RECORD_BYTES * count)) {
             count /= 2;
         }
@@ -163,9 +162,9 @@ final class ShareSession {
     }
 
     private void dropExpired(Source source, long nowNanos) {
-        int before = source.held.size();
-        source.held.values().removeIf(one -> nowNanos - one.deadlineNanos() > 0);
-        discharge((long) RECORD_BYTES * (before - source.held.size()));
+        int before = source.held.count();
+        source.held.removeExpired(nowNanos);
+        discharge((long) RECORD_BYTES * (before - source.held.count()));
     }
 
     /** Uses a reservation for delivered records. Returns false if the session has ended. */
@@ -174,9 +173,9 @@ final class ShareSession {
         boolean isKept = source != null && delivered.queue().equals(source.queue);
         int added = 0;
         if (source != null && isKept) {
-            for (Held one : delivered.records()) {
-                added += source.held.put(one.offset(), one) == null ? 1 : 0;
-            }
+            int before = source.held.count();
+            delivered.records().forEach(source.held::put);
+            added = source.held.count() - before;
         }
         discharge((long) RECORD_BYTES * (reserved - added));
         return isKept;
@@ -194,15 +193,17 @@ final class ShareSession {
         }
         var records = new ArrayList<Held>();
         for (ShareAcknowledgements.Range range : ranges) {
-            int before = records.size();
-            records.addAll(source.held.subMap(range.first(), true, range.last(), true).values());
-            if (records.size() - before - 1 != range.last() - range.first()) {
+            List<Held> removed = source.held.remove(range.first(), range.last());
+            records.addAll(removed);
+            int count = Held.countOf(removed);
+            if (count - 1 != range.last() - range.first()) {
+                records.forEach(source.held::put);
                 throw new InvalidRecordStateException(
                         "this consumer holds only %d of the records from offset %d to %d"
-                                .formatted(records.size() - before, range.first(), range.last()));
+                                .formatted(count, range.first(), range.last()));
             }
         }
-        records.forEach(one -> source.held.remove(one.offset()));
+
         return new Holding(source.queue, records);
     }
 
@@ -212,23 +213,23 @@ final class ShareSession {
      */
     synchronized void restore(PartitionId key, Holding removed) {
         Source source = sources.get(key);
-        for (Held one : removed.records()) {
-            if (source == null
-                    || !removed.queue().equals(source.queue)
-                    || source.held.putIfAbsent(one.offset(), one) != null) {
-                discharge(RECORD_BYTES);
-            }
+        int added = 0;
+        if (source != null && removed.queue().equals(source.queue)) {
+            int before = source.held.count();
+            removed.records().forEach(source.held::putAbsent);
+            added = source.held.count() - before;
         }
+        discharge((long) RECORD_BYTES * (removed.count() - added));
     }
 
     /** Frees the memory of removed records that the consumer no longer holds. */
     synchronized void release(Holding removed) {
-        discharge((long) RECORD_BYTES * removed.records().size());
+        discharge((long) RECORD_BYTES * removed.count());
     }
 
     synchronized boolean holdsAny(PartitionId key) {
         Source source = sources.get(key);
-        return source != null && !source.held.isEmpty();
+        return source != null && source.held.count() > 0;
     }
 
     synchronized boolean isClosed() {
@@ -239,8 +240,8 @@ final class ShareSession {
     synchronized List<Holding> close() {
         var left = new ArrayList<Holding>();
         for (Source source : sources.values()) {
-            if (source.queue != null && !source.held.isEmpty()) {
-                left.add(new Holding(source.queue, List.copyOf(source.held.values())));
+            if (source.queue != null && source.held.count() > 0) {
+                left.add(new Holding(source.queue, source.held.removeAll()));
             }
             useQueue(source, null);
         }

@@ -68,12 +68,14 @@ final class ShareSessions {
     }
 
     private final KafkaServices services;
+    private final FetchReads reads;
     private final ShareMemory memory;
     private final Ticker checks;
     private final Map<Id, Open> sessions = new ConcurrentHashMap<>();
 
-    ShareSessions(KafkaServices services) {
+    ShareSessions(KafkaServices services, FetchReads reads) {
         this.services = services;
+        this.reads = reads;
         this.memory = new ShareMemory(services.memory().budget(NodeMemory.Use.READ_AHEAD));
         this.checks = Ticker.started(services.scheduler(), CHECK_MILLIS, this::closeAbandoned);
         services.plane().limits().watch(Limit.SHARE_SESSION_MEMORY, memory::usedRatio);
@@ -102,12 +104,11 @@ final class ShareSessions {
                                             : 0;
                             return services.scheduler()
                                     .delay(Math.max(0, millis))
-                                    .thenApply(waited -> reply);
-                        })
-                .thenApply(KafkaReply::of);
+                                    .thenApply(waited -> KafkaReply.of(reply));
+                        });
     }
 
-    private CompletionStage<ShareFetchResponseData> fetch(
+    private CompletionStage<KafkaReply> fetch(
             KafkaRequest request, ShareFetchRequestData data, Id id) {
         var named = new LinkedHashMap<PartitionId, List<Range>>();
         for (var topic : data.topics()) {
@@ -140,7 +141,7 @@ final class ShareSessions {
     }
 
     /** The acknowledgements and the takes start together, so that they share a sync. */
-    private CompletionStage<ShareFetchResponseData> fetch(
+    private CompletionStage<KafkaReply> fetch(
             KafkaRequest request, Id id, Open open, Map<PartitionId, List<Range>> named) {
         var data = request.data(ShareFetchRequestData.class);
         boolean isLast = data.shareSessionEpoch() == ShareRequestMetadata.FINAL_EPOCH;
@@ -148,7 +149,7 @@ final class ShareSessions {
         if (!isLast) {
             update(id, open, named.keySet(), data.forgottenTopicsData());
         }
-        var fetch = new ShareFetch(services, request, open.session, settings);
+        var fetch = new ShareFetch(services, reads, request, open.session, settings);
         var acknowledgements =
                 new ShareAcknowledgements(
                         services, request, open.session, settings, data.isRenewAck());
@@ -163,7 +164,13 @@ final class ShareSessions {
                                                         fetch.acknowledged(one.getKey(), result)));
         CompletionStage<?> ended =
                 isLast ? stored.thenCompose(done -> close(id, open)) : fetch.take();
-        return stored.thenCombine(ended, (one, other) -> fetch.reply());
+        return stored.thenCombine(ended, (one, other) -> fetch.reply())
+                .whenComplete(
+                        (reply, failure) -> {
+                            if (failure != null) {
+                                fetch.release();
+                            }
+                        });
     }
 
     private void update(

@@ -1,5 +1,11 @@
 package io.walrus.node.adapter.kafka.data;
 
+import static io.walrus.node.adapter.kafka.data.RawShareSession.ACCEPT;
+import static io.walrus.node.adapter.kafka.data.RawShareSession.GROUP;
+import static io.walrus.node.adapter.kafka.data.RawShareSession.RELEASE;
+import static io.walrus.node.adapter.kafka.data.RawShareSession.batch;
+import static io.walrus.node.adapter.kafka.data.RawShareSession.offsetsIn;
+import static io.walrus.node.adapter.kafka.data.RawShareSession.partitionsOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,7 +14,6 @@ import io.walrus.client.BlockingClient;
 import io.walrus.client.BlockingGroup;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.node.adapter.kafka.KafkaCluster;
-import io.walrus.node.adapter.kafka.RawKafkaClient;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -17,16 +22,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
-import org.apache.kafka.common.message.ShareFetchRequestData.AcknowledgementBatch;
 import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.ShareFetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.ShareFetchResponse;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,9 +43,6 @@ final class ShareSessionsTest {
             KafkaCluster.nodes(1).with(draft -> draft.memoryBytesMax = 16 << 20);
 
     private static final AtomicInteger TOPICS = new AtomicInteger();
-    private static final String GROUP = "workers";
-    private static final int ACCEPT = 1;
-    private static final int RELEASE = 2;
 
     private final BlockingClient walrus = NODE.walrus().blocking();
     private final String topic = "topic-" + TOPICS.incrementAndGet();
@@ -63,7 +61,7 @@ final class ShareSessionsTest {
     void refusedAcknowledgementChangesNothing(long first, long last, String types, Errors error)
             throws IOException {
         create(1, 3);
-        var session = new Session("a");
+        var session = open("a");
         session.fetch(3);
 
         int[] parsed = Stream.of(types.split(" ")).mapToInt(Integer::parseInt).toArray();
@@ -77,7 +75,7 @@ final class ShareSessionsTest {
     @Test
     void requestOutsideItsSessionIsRefused() throws IOException {
         create(1, 1);
-        var session = new Session("a");
+        var session = open("a");
         assertThat(session.errorOf(session.request(0).setShareSessionEpoch(1)))
                 .isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
         assertThat(session.errorOf(session.request(0, batch(0, 0, ACCEPT)).setShareSessionEpoch(0)))
@@ -95,7 +93,7 @@ final class ShareSessionsTest {
     @Test
     void redeliveriesArriveInTheOrderOfTheirOffsets() throws IOException {
         create(1, 4);
-        var session = new Session("a");
+        var session = open("a");
         session.fetch(3);
         session.acknowledge(2, 2, RELEASE);
         session.acknowledge(0, 0, 0);
@@ -111,7 +109,7 @@ final class ShareSessionsTest {
     @Test
     void fetchFromManyPartitionsKeepsItsLimitAndServesAll() throws IOException {
         create(12, 2);
-        var session = new Session("a");
+        var session = open("a");
         var served = new ArrayList<Integer>();
 
         while (served.size() < 24) {
@@ -137,7 +135,7 @@ final class ShareSessionsTest {
             walrus.put(topic + "@" + index, Buffer.buffer(new byte[900_000]));
             walrus.put(topic + "@" + index, Buffer.buffer(new byte[900_000]));
         }
-        var session = new Session("a");
+        var session = open("a");
 
         long received = 0;
         while (received < 16) {
@@ -151,7 +149,7 @@ final class ShareSessionsTest {
     @Test
     void waitingFetchGetsARecordFromAnyPartition() throws IOException {
         create(3, 0);
-        var session = new Session("a");
+        var session = open("a");
         session.client.send(session.request(1), 2);
         await().until(() -> queue.report().lastTakeMillis() != null);
 
@@ -166,12 +164,12 @@ final class ShareSessionsTest {
     @Test
     void lostConnectionGivesItsRecordsBack() throws IOException {
         create(1, 2);
-        var lost = new Session("a");
+        var lost = open("a");
         lost.fetch(2);
 
         lost.client.close();
 
-        assertThat(new Session("b").fetch(2).get(0).acquiredRecords())
+        assertThat(open("b").fetch(2).get(0).acquiredRecords())
                 .map(one -> (int) one.deliveryCount())
                 .containsExactly(2);
     }
@@ -179,11 +177,11 @@ final class ShareSessionsTest {
     @Test
     void receiptOfADeletedQueueDoesNotTouchItsSuccessor() throws IOException {
         create(1, 1);
-        var old = new Session("a");
+        var old = open("a");
         old.fetch(1);
         queue.delete();
         queue.create(new TopicGroupOptions());
-        new Session("b").fetch(1);
+        open("b").fetch(1);
 
         assertThat(old.acknowledge(0, 0, ACCEPT)).isEqualTo(Errors.INVALID_RECORD_STATE);
         assertThat(queue.report().taken()).isOne();
@@ -193,17 +191,17 @@ final class ShareSessionsTest {
     void consumerWithoutRoomTakesNothingAndBlocksNobody() throws IOException {
         create(1, 2_000);
         walrus.put(topic, Buffer.buffer("one more"));
-        var full = new Session("a");
+        var full = open("a");
         assertThat(offsetsIn(full.fetch(2_000).get(0))).hasSize(2_000);
 
         assertThat(offsetsIn(full.fetch(1).get(0))).isEmpty();
-        assertThat(offsetsIn(new Session("b").fetch(1).get(0))).containsExactly(2_000L);
+        assertThat(offsetsIn(open("b").fetch(1).get(0))).containsExactly(2_000L);
     }
 
     @Test
     void sessionBeyondTheMemoryIsRefusedAndKeepsNone() throws IOException {
         create(1, 0);
-        var greedy = new Session("a");
+        var greedy = open("a");
         ShareFetchRequestData huge = greedy.request(0).setMaxWaitMs(0);
         FetchTopic unknown = new FetchTopic().setTopicId(new Uuid(1, 1));
         IntStream.range(0, 5_000)
@@ -214,7 +212,7 @@ final class ShareSessionsTest {
         huge.topics().add(unknown);
 
         assertThat(greedy.errorOf(huge)).isEqualTo(Errors.SHARE_SESSION_LIMIT_REACHED);
-        var modest = new Session("b");
+        var modest = open("b");
         assertThat(modest.errorOf(modest.request(0))).isEqualTo(Errors.NONE);
     }
 
@@ -227,84 +225,7 @@ final class ShareSessionsTest {
         }
     }
 
-    private static AcknowledgementBatch batch(long first, long last, int... types) {
-        return new AcknowledgementBatch()
-                .setFirstOffset(first)
-                .setLastOffset(last)
-                .setAcknowledgeTypes(IntStream.of(types).mapToObj(type -> (byte) type).toList());
-    }
-
-    private static List<PartitionData> partitionsOf(ShareFetchResponseData reply) {
-        assertThat(Errors.forCode(reply.errorCode())).isEqualTo(Errors.NONE);
-        return reply.responses().iterator().next().partitions();
-    }
-
-    private static List<Long> offsetsIn(PartitionData partition) {
-        var offsets = new ArrayList<Long>();
-        ShareFetchResponse.recordsOrFail(partition)
-                .records()
-                .forEach(record -> offsets.add(record.offset()));
-        return offsets;
-    }
-
-    /** A session with all partitions of the test's topic. It acknowledges in partition 0. */
-    private final class Session {
-        final RawKafkaClient client = NODE.connect(1);
-        private final String member;
-        private final MetadataResponseData.MetadataResponseTopic described;
-        private int epoch;
-
-        Session(String member) throws IOException {
-            this.member = topic + member;
-            var metadata =
-                    new MetadataRequestData()
-                            .setTopics(
-                                    List.of(
-                                            new MetadataRequestData.MetadataRequestTopic()
-                                                    .setName(topic)));
-            this.described =
-                    client.call(metadata, 12, MetadataResponseData.class)
-                            .topics()
-                            .iterator()
-                            .next();
-        }
-
-        /** The wait is shorter than a lock, so a record that arrives has been given back. */
-        ShareFetchRequestData request(int recordsMax, AcknowledgementBatch... batches) {
-            var named = new FetchTopic().setTopicId(described.topicId());
-            for (int index = 0; index < described.partitions().size(); index++) {
-                named.partitions()
-                        .add(
-                                new FetchPartition()
-                                        .setPartitionIndex(index)
-                                        .setAcknowledgementBatches(
-                                                index == 0 ? List.of(batches) : List.of()));
-            }
-            var request =
-                    new ShareFetchRequestData()
-                            .setGroupId(GROUP)
-                            .setMemberId(member)
-                            .setShareSessionEpoch(epoch++)
-                            .setMaxRecords(recordsMax)
-                            .setMaxWaitMs(20_000);
-            request.topics().add(named);
-            return request;
-        }
-
-        List<PartitionData> fetch(int recordsMax) throws IOException {
-            return partitionsOf(client.call(request(recordsMax), 2, ShareFetchResponseData.class));
-        }
-
-        Errors acknowledge(long first, long last, int... types) throws IOException {
-            ShareFetchResponseData reply =
-                    client.call(
-                            request(0, batch(first, last, types)), 2, ShareFetchResponseData.class);
-            return Errors.forCode(partitionsOf(reply).get(0).acknowledgeErrorCode());
-        }
-
-        Errors errorOf(ShareFetchRequestData request) throws IOException {
-            return Errors.forCode(
-                    client.call(request, 2, ShareFetchResponseData.class).errorCode());
-        }
+    private RawShareSession open(String member) throws IOException {
+        return new RawShareSession(NODE.connect(1), topic, member);
     }
 }
