@@ -42,13 +42,13 @@ public record PlacedBatch(long offset, long appendedMillis, long topicOffset, Wh
                 in.getLong(), in.getLong(), in.getLong(), WholeBatch.read(in, FLAGS_AT + 1));
     }
 
-    /** Whether a batch stands in the place of a {@link StoredRecord}, as in the reply to TAKEZ. */
-    public static boolean isInPlaceOf(Buffer record) {
+    /** Whether a {@link StoredRecord} in the reply to TAKEZ is really a batch. */
+    public static boolean isTakenBatch(Buffer record) {
         return record.getByte(StoredRecord.PREFIX_BYTES) == FLAGS;
     }
 
     /** Reads such a batch, between index 0 and the buffer's limit. */
-    public static WholeBatch readInPlaceOf(ByteBuffer record) {
+    public static WholeBatch readTaken(ByteBuffer record) {
         return WholeBatch.read(record, StoredRecord.PREFIX_BYTES + 1);
     }
 

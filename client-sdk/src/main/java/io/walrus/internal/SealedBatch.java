@@ -76,8 +76,8 @@ public final class SealedBatch {
                 .decompress(data.slice(HEAD_BYTES, data.getInt(STORED_LENGTH_AT)), length);
     }
 
-    /** See {@link WholeBatch#isLikeProduced}. Reading a malformed batch reports the damage. */
-    static boolean isLikeProduced(WholeBatch batch) {
+    /** See {@link WholeBatch#isDeliverableWhole}. Reading a malformed batch reports the damage. */
+    static boolean isDeliverableWhole(WholeBatch batch) {
         try {
             return suitsKafka(batch)
                     && offsetCountOf(batch) == batch.count()

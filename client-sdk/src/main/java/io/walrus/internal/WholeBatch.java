@@ -152,8 +152,8 @@ public record WholeBatch(
     /**
      * Whether it has a {@link #kafkaBatch} with timestamps, and neither holes nor delayed entries.
      */
-    public boolean isLikeProduced() {
-        return form == Form.KAFKA || (form == Form.SEALED && SealedBatch.isLikeProduced(this));
+    public boolean isDeliverableWhole() {
+        return form == Form.KAFKA || (form == Form.SEALED && SealedBatch.isDeliverableWhole(this));
     }
 
     /** The Kafka record batch, if it has one. */

@@ -221,7 +221,8 @@ public sealed interface GroupCommand extends Command.OnGroup {
      * level 11.
      *
      * @param codecs those that a whole batch may have, as in READZ
-     * @param enoughEntries the number at which the reply ends. Only its last batch may pass that
+     * @param enoughEntries the reply ends once it has this many. A final batch may exceed it, up to
+     *     the maximum
      */
     record TakeBatches(Take take, int codecs, int enoughEntries) implements GroupCommand {
         public TakeBatches {

@@ -360,9 +360,7 @@ final class RequestRunner {
             audit.record(request, reply, failure);
             // The reply may be a denial, which is fatal to a client that only needs to reconnect.
             if (authentication.hasExpired()) {
-                if (reply instanceof KafkaReply.Message unsent) {
-                    unsent.release().run();
-                }
+                discard(reply);
                 return Result.close(Authentication.EXPIRED);
             }
             if (failure != null) {
@@ -375,8 +373,15 @@ final class RequestRunner {
             return new Result(
                     List.of(), reply instanceof KafkaReply.Close close ? close.reason() : null);
         } catch (RuntimeException | Error thrown) {
+            discard(reply);
             report(request, thrown);
             return Result.close("cannot encode the reply to " + request.body().apiKey().name);
+        }
+    }
+
+    private static void discard(@Nullable KafkaReply reply) {
+        if (reply instanceof KafkaReply.Message unsent) {
+            unsent.release().run();
         }
     }
 

@@ -50,7 +50,6 @@ final class Handout {
 
     /** Offers the next new entry or batch. Returns false if the worker has no room for it. */
     boolean offerNew(PlacedEntry entry) {
-
         if (entry.key() != KeyQueues.NO_KEY
                 && (state.pending().hasKey(entry.key()) || !newKeys.add(entry.key()))) {
             seen.add(entry);
@@ -91,13 +90,7 @@ final class Handout {
     }
 
     GroupChange change() {
-        var places = new long[count + seen.size() - given.size()];
-        int index = 0;
-        for (PlacedEntry entry : seen) {
-            for (long place = entry.place(), end = entry.end(); place < end; place++) {
-                places[index++] = place;
-            }
-        }
+        long[] places = seen.stream().mapMultiToLong(PlacedEntry::forEachPlace).toArray();
         // A group that has keys reads no batches.
         boolean hasKeys = seen.stream().anyMatch(entry -> entry.key() != KeyQueues.NO_KEY);
         return new GroupChange(

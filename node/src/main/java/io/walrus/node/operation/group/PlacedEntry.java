@@ -7,6 +7,7 @@ import io.walrus.node.storage.format.Payloads;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
+import java.util.function.LongConsumer;
 
 /**
  * An entry and its packed place, or a whole batch and that of its first entry. The entry stays
@@ -25,11 +26,11 @@ record PlacedEntry(long place, Buffer stored, int key) {
     }
 
     boolean isBatch() {
-        return PlacedBatch.isInPlaceOf(stored);
+        return PlacedBatch.isTakenBatch(stored);
     }
 
     WholeBatch batch() {
-        return PlacedBatch.readInPlaceOf(Payloads.viewOf(stored, 0).slice());
+        return PlacedBatch.readTaken(Payloads.viewOf(stored, 0).slice());
     }
 
     /** The number of entries, whose places are consecutive. */
@@ -40,6 +41,12 @@ record PlacedEntry(long place, Buffer stored, int key) {
     /** The place after the last entry. */
     long end() {
         return place + count();
+    }
+
+    void forEachPlace(LongConsumer action) {
+        for (long next = place, end = end(); next < end; next++) {
+            action.accept(next);
+        }
     }
 
     TopicRecord record() {

@@ -56,7 +56,7 @@ final class ReadAhead {
 
     /**
      * Returns the entries from the group's next new one on: at least one, unless there is none or
-     * the group has no room for it. The result may exceed both limits, but the worker can take each
+     * the group has no room for it. The result may exceed the limits, but the worker can take each
      * of its batches whole. The group moves past the removed entries, lost entries and holes before
      * them.
      */

@@ -7,8 +7,9 @@ import io.walrus.internal.WholeBatch;
  * What a worker asks for when it takes entries.
  *
  * @param asRecords whether it gets stored records instead of plain payloads
- * @param codecs those of the Kafka batches that it takes whole, as READZ names them; 0 for none
- * @param enoughEntries the number at which the reply ends. Only its last batch may pass that
+ * @param codecs the codecs that a whole batch may have, as in READZ; 0 for no batches
+ * @param enoughEntries the reply ends once it has this many. A final batch may exceed it, up to the
+ *     maximum
  */
 public record TakeOptions(
         int maxEntries,
@@ -37,6 +38,6 @@ public record TakeOptions(
         return PlacedBatch.isReadable(codecs, batch)
                 && batch.count() <= maxEntries
                 && batch.encodedBytes() <= maxBytes
-                && batch.isLikeProduced();
+                && batch.isDeliverableWhole();
     }
 }

@@ -121,7 +121,9 @@ public final class EntryCollector implements RecordSink {
         return collector;
     }
 
-    /** Makes each of these batches one of the {@link #entries}, which must have topic offsets. */
+    /**
+     * Makes each of these batches one of the {@link #entries}. The form must be RECORD or PLACED.
+     */
     public EntryCollector takingWhole(@Nullable Predicate<WholeBatch> batches) {
         isWanted = batches;
         return this;
@@ -202,6 +204,7 @@ public final class EntryCollector implements RecordSink {
         }
         Buffer placed =
                 new PlacedBatch(offset, appendedMillis, topicOffsetOf(offset), batch).encode();
+        // A stored record does not begin with its offset in the segment.
         entries.add(form == EntryForm.PLACED ? placed : placed.slice(Long.BYTES, placed.length()));
         added(offset, batch.count(), length);
         end = offset + batch.offsetCount();

@@ -545,7 +545,7 @@ final class FetchedRecords implements RecordSink {
         }
     }
 
-    /** A caller who knows the size of the records can spare them the growing. */
+    /** Moves the records to a larger buffer. A caller that knows their size does this first. */
     void growTo(int capacity) {
         ByteBuffer full = out;
         space = NONE;

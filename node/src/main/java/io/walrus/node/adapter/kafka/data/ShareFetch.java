@@ -21,6 +21,7 @@ import io.walrus.node.operation.plane.WorkQueues;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.read.TopicOffsets;
+import io.walrus.node.storage.read.RecordSink.Isolation;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Requester;
@@ -69,7 +70,7 @@ final class ShareFetch {
     private static final int TAKE_BYTES_MAX = 1 << 20;
 
     /**
-     * The default {@code share.acquire.mode}, in which the last batch may pass the limit of
+     * The default {@code share.acquire.mode}, in which the last batch may exceed the limit of
      * records.
      */
     private static final byte BATCH_OPTIMIZED = 0;
@@ -341,8 +342,9 @@ final class ShareFetch {
                 || held.isEmpty()) {
             return false;
         }
-        FetchedRecords records = taken.encode(reads, source.partition());
+        FetchedRecords records = reads.emptyAt(held.get(0).first(), Isolation.COMMITTED);
         encoded.add(records);
+        taken.encodeInto(records, source.partition());
         replyMemory.add(records.bytes());
         resultOf(source.key()).setRecords(records.build()).setAcquiredRecords(taken.acquired());
         return true;

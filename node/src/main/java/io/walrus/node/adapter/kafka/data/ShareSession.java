@@ -203,7 +203,6 @@ final class ShareSession {
                                 .formatted(count, range.first(), range.last()));
             }
         }
-
         return new Holding(source.queue, records);
     }
 

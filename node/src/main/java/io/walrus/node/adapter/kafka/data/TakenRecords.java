@@ -11,7 +11,6 @@ import io.walrus.metadata.TopicSettings;
 import io.walrus.node.adapter.kafka.api.Brokers;
 import io.walrus.node.storage.engine.BatchVisitor.Choice;
 import io.walrus.node.storage.format.Payloads;
-import io.walrus.node.storage.read.RecordSink.Isolation;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
@@ -36,7 +35,7 @@ final class TakenRecords {
             return new Part(
                     Receipt.of(entry),
                     stored,
-                    PlacedBatch.isInPlaceOf(record) ? PlacedBatch.readInPlaceOf(stored) : null);
+                    PlacedBatch.isTakenBatch(record) ? PlacedBatch.readTaken(stored) : null);
         }
 
         long offset() {
@@ -62,6 +61,8 @@ final class TakenRecords {
 
     private final List<Part> parts = new ArrayList<>();
     private final List<Held> held = new ArrayList<>();
+
+    /** Only their receipts mean anything. */
     private final List<Held> withoutOffsets = new ArrayList<>();
 
     TakenRecords(List<Buffer> entries, long deadlineNanos) {
@@ -115,9 +116,8 @@ final class TakenRecords {
                 .toList();
     }
 
-    /** Encodes the records that are {@link #held}, of which there must be some. */
-    FetchedRecords encode(FetchReads reads, TopicMetadata partition) {
-        FetchedRecords records = reads.emptyAt(held.get(0).first(), Isolation.COMMITTED);
+    /** Encodes the {@link #held} records, of which there must be some, into an empty reply. */
+    void encodeInto(FetchedRecords records, TopicMetadata partition) {
         long bytesMax = parts.stream().mapToLong(Part::bytesMax).sum();
         records.limit(
                 (int) Math.min(Integer.MAX_VALUE, bytesMax),
@@ -137,12 +137,11 @@ final class TakenRecords {
                             : records.offerBatch(part.offset(), TopicRecord.NO_TIME, batch)
                                     == Choice.TAKE;
             if (!isAdded) {
-                records.release();
+
                 throw new IllegalStateException(
                         "the records at offset %d did not fit their reply"
                                 .formatted(part.offset()));
             }
         }
-        return records;
     }
 }
