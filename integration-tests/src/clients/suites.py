@@ -280,8 +280,8 @@ class LibrdkafkaShareGroups(Librdkafka):
 
     def __init__(self) -> None:
         super().__init__()
-        # These saturate the brokers.
-        self.exclusive_tests = self.subtests("0174")
+        # 0174 saturates the brokers, and the others depend on the poll in which their records arrive.
+        self.exclusive_tests = [*self.subtests("0174"), "0170/do_test_two_groups_earliest_vs_latest", "0180"]
 
 
 # A name without the part after the slash selects all passes of a suite.
