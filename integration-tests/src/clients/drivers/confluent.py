@@ -114,7 +114,9 @@ def transaction(topic, end):
 
 def share(topic, group, action):
     def report(event, message):
-        print(event, time.time_ns() // 1000, message.partition(), message.offset(), text(message.value()), flush=True)
+        # librdkafka logs to the same file, and print() would let it split the line.
+        line = f"{event} {time.time_ns() // 1000} {message.partition()} {message.offset()} {text(message.value())}\n"
+        os.write(sys.stdout.fileno(), line.encode())
 
     consumer = ShareConsumer(CONFIG | {"group.id": group, "share.acknowledgement.mode": "explicit"})
     consumer.subscribe([topic])
