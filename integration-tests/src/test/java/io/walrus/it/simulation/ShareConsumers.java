@@ -193,6 +193,18 @@ final class ShareConsumers {
             if (!link.isOpen() || link.nodeId != leader()) {
                 crash();
             }
+            Map<Long, Byte> decisions = decideOnHeld();
+            return decisions.isEmpty() || time.chance(0.7)
+                    ? fetch(decisions)
+                    : acknowledge(decisions);
+        }
+
+        /** Acknowledges its records without a fetch, whose reply would wait for more. */
+        Future<?> commit() {
+            return acknowledge(decideOnHeld());
+        }
+
+        private Map<Long, Byte> decideOnHeld() {
             var decisions = new TreeMap<Long, Byte>();
             held.forEach(
                     (offset, value) -> {
@@ -203,9 +215,7 @@ final class ShareConsumers {
                         }
                     });
             held.clear();
-            return decisions.isEmpty() || time.chance(0.7)
-                    ? fetch(decisions)
-                    : acknowledge(decisions);
+            return decisions;
         }
 
         /** Fetches through the present connection, like a consumer with outdated metadata. */

@@ -158,9 +158,13 @@ final class ShareSimulationTest {
                     clients.await(append(clients));
                     clients.await(consumer.poll());
 
-                    var unused = consumer.poll();
-                    assertThat(time.runUntil(() -> !group.rejected.isEmpty(), 5_000)).isTrue();
-                    script.cluster.machines.forEach(Machine::cutPower);
+                    clients.await(
+                            consumer.commit()
+                                    .onSuccess(
+                                            replied ->
+                                                    script.cluster.machines.forEach(
+                                                            Machine::cutPower)));
+                    assertThat(group.rejected).hasSize(1);
                     script.cluster.machines.forEach(Machine::start);
                     new Convergence(script.cluster).await();
 

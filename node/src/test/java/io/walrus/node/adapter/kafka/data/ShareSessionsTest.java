@@ -131,18 +131,18 @@ final class ShareSessionsTest {
     @Test
     void largeRecordsOfManyPartitionsArriveThoughOneReplyCannotHoldThem() throws IOException {
         create(8, 0);
-        for (int index = 0; index < 8; index++) {
-            walrus.put(topic + "@" + index, Buffer.buffer(new byte[900_000]));
-            walrus.put(topic + "@" + index, Buffer.buffer(new byte[900_000]));
+        // A fetch waits for memory only if it starts five takes before the first one ends.
+        for (int i = 0; i < 40; i++) {
+            walrus.put(topic + "@" + i % 8, Buffer.buffer(new byte[900_000]));
         }
         var session = open("a");
 
         long received = 0;
-        while (received < 16) {
+        while (received < 40) {
             received += session.fetch(8).stream().mapToLong(one -> offsetsIn(one).size()).sum();
         }
 
-        assertThat(queue.report().taken()).isEqualTo(16);
+        assertThat(queue.report().taken()).isEqualTo(40);
         assertThat(queue.report().redelivered()).isZero();
     }
 
