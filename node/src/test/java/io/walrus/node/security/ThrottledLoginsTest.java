@@ -26,8 +26,6 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ProduceRequestData;
-import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
-import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -152,14 +150,11 @@ final class ThrottledLoginsTest {
     }
 
     private static short produce(RawKafkaClient kafka) throws IOException {
-        var partition =
-                new PartitionProduceData()
-                        .setRecords(
-                                MemoryRecords.withRecords(
-                                        Compression.NONE, new SimpleRecord(new byte[1_000])));
-        var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
-        request.topicData()
-                .add(new TopicProduceData().setName("orders").setPartitionData(List.of(partition)));
+        ProduceRequestData request =
+                RawKafkaClient.produceRequest(
+                        "orders",
+                        MemoryRecords.withRecords(
+                                Compression.NONE, new SimpleRecord(new byte[1_000])));
         var topic = kafka.call(request, 9, ProduceResponseData.class).responses().iterator().next();
         return topic.partitionResponses().get(0).errorCode();
     }

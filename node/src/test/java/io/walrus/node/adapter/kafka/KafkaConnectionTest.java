@@ -661,16 +661,7 @@ class KafkaConnectionTest {
     }
 
     private static ProduceRequestData produce(int acks, int bytes) {
-        var request = new ProduceRequestData().setAcks((short) acks);
-        request.topicData()
-                .add(
-                        new ProduceRequestData.TopicProduceData()
-                                .setName("t")
-                                .setPartitionData(
-                                        List.of(
-                                                new ProduceRequestData.PartitionProduceData()
-                                                        .setRecords(records(bytes)))));
-        return request;
+        return RawKafkaClient.produceRequest("t", records(bytes)).setAcks((short) acks);
     }
 
     private static FetchResponseData twoPartitionsWith(int recordBytes) {

@@ -269,14 +269,7 @@ final class KafkaMemoryTest {
     }
 
     private ProduceRequestData produce(MemoryRecords... batches) {
-        var data = new ProduceRequestData.TopicProduceData().setName(topic);
-        for (MemoryRecords batch : batches) {
-            data.partitionData()
-                    .add(new ProduceRequestData.PartitionProduceData().setRecords(batch));
-        }
-        var request = new ProduceRequestData().setAcks((short) -1);
-        request.topicData().add(data);
-        return request;
+        return RawKafkaClient.produceRequest(topic, batches);
     }
 
     private static List<PartitionProduceResponse> results(RawKafkaClient producer)

@@ -7,6 +7,7 @@ import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -22,6 +23,20 @@ public final class RawKafkaClient extends BlockingClient {
     /** Returns the frame of a request, for {@link #write}. */
     public static byte[] frame(ApiMessage request, int version) {
         return frame(header(request, version, 0), request);
+    }
+
+    /**
+     * Returns a request that appends batches to a topic's first partition, with {@code acks=all}.
+     */
+    public static ProduceRequestData produceRequest(String topic, MemoryRecords... batches) {
+        var data = new ProduceRequestData.TopicProduceData().setName(topic);
+        for (MemoryRecords batch : batches) {
+            data.partitionData()
+                    .add(new ProduceRequestData.PartitionProduceData().setRecords(batch));
+        }
+        var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
+        request.topicData().add(data);
+        return request;
     }
 
     /** Starts a SASL/PLAIN exchange. */

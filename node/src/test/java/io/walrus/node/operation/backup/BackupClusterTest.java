@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.CliResult;
+import io.walrus.node.adapter.kafka.KafkaCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -103,8 +103,8 @@ class BackupClusterTest {
         var session = new ConfigEntry("consumer.session.timeout.ms", "50000");
         try (var source = withKafka("a", 1);
                 Admin admin = Admin.create(kafka(source))) {
-            var change = new AlterConfigOp(session, AlterConfigOp.OpType.SET);
-            admin.incrementalAlterConfigs(Map.of(group, List.of(change))).all().get();
+            KafkaCluster.configureGroup(
+                    admin, group.name(), Map.of(session.name(), session.value()));
             source.cli("backup " + dir.resolve("backup")).succeeded();
         }
         try (var target = withKafka("b", 1);

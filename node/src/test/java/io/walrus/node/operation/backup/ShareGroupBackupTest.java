@@ -3,6 +3,7 @@ package io.walrus.node.operation.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.walrus.node.adapter.kafka.KafkaCluster;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -13,12 +14,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -81,21 +79,10 @@ final class ShareGroupBackupTest {
 
     private static void configure(BackupCluster cluster, Map<String, String> configs)
             throws Exception {
-        List<AlterConfigOp> changes =
-                configs.entrySet().stream()
-                        .map(
-                                one ->
-                                        new AlterConfigOp(
-                                                new ConfigEntry(one.getKey(), one.getValue()),
-                                                AlterConfigOp.OpType.SET))
-                        .toList();
         try (var admin =
                 Admin.create(
                         Map.of("bootstrap.servers", cluster.node(1).kafkaBootstrapServers()))) {
-            admin.incrementalAlterConfigs(
-                            Map.of(new ConfigResource(ConfigResource.Type.GROUP, GROUP), changes))
-                    .all()
-                    .get();
+            KafkaCluster.configureGroup(admin, GROUP, configs);
         }
     }
 

@@ -227,15 +227,7 @@ final class DataApisTest {
 
     /** Follows the leader, as a client does. */
     private static PartitionProduceResponse produce(String topic, MemoryRecords records) {
-        var request = new ProduceRequestData().setAcks((short) -1);
-        request.topicData()
-                .add(
-                        new ProduceRequestData.TopicProduceData()
-                                .setName(topic)
-                                .setPartitionData(
-                                        List.of(
-                                                new ProduceRequestData.PartitionProduceData()
-                                                        .setRecords(records))));
+        ProduceRequestData request = RawKafkaClient.produceRequest(topic, records);
         return Awaitility.await()
                 .atMost(Duration.ofSeconds(60))
                 .pollInterval(Duration.ofMillis(10))

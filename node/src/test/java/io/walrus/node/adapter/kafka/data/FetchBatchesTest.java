@@ -19,7 +19,6 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
-import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -133,14 +132,8 @@ final class FetchBatchesTest {
                     MemoryRecords.withRecords(
                             Compression.of(codecs.get(i)).build(),
                             records(i * BATCH_RECORDS, BATCH_RECORDS));
-            var partition = new ProduceRequestData.PartitionProduceData().setRecords(batch);
-            var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
-            request.topicData()
-                    .add(
-                            new ProduceRequestData.TopicProduceData()
-                                    .setName(topic)
-                                    .setPartitionData(List.of(partition)));
-            producer.call(request, 9, ProduceResponseData.class);
+            producer.call(
+                    RawKafkaClient.produceRequest(topic, batch), 9, ProduceResponseData.class);
         }
     }
 

@@ -28,7 +28,6 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.internals.ShareAcquireMode;
 import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
@@ -179,17 +178,10 @@ final class ShareBatchesTest {
                                                     Utils.utf8("key " + offset % 3),
                                                     Utils.utf8(valueAt(offset))))
                             .toArray(SimpleRecord[]::new);
-            var data =
-                    new ProduceRequestData.PartitionProduceData()
-                            .setRecords(
-                                    MemoryRecords.withRecords(Compression.lz4().build(), records));
-            var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
-            request.topicData()
-                    .add(
-                            new ProduceRequestData.TopicProduceData()
-                                    .setName(topic)
-                                    .setPartitionData(List.of(data)));
-            client.call(request, 9, ProduceResponseData.class);
+            MemoryRecords compressed =
+                    MemoryRecords.withRecords(Compression.lz4().build(), records);
+            client.call(
+                    RawKafkaClient.produceRequest(topic, compressed), 9, ProduceResponseData.class);
         }
         return new RawShareSession(client, topic, "a");
     }

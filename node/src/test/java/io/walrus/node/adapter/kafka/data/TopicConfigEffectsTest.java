@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.walrus.node.adapter.kafka.KafkaCluster;
+import io.walrus.node.adapter.kafka.RawKafkaClient;
 import io.walrus.protocol.RecordCommand;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,7 +27,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
@@ -197,15 +197,8 @@ final class TopicConfigEffectsTest {
 
     private static PartitionProduceResponse produce(int node, String topic, MemoryRecords records)
             throws IOException {
-        var data = new ProduceRequestData.PartitionProduceData().setRecords(records);
-        var request = new ProduceRequestData().setAcks((short) -1);
-        request.topicData()
-                .add(
-                        new ProduceRequestData.TopicProduceData()
-                                .setName(topic)
-                                .setPartitionData(List.of(data)));
         return CLUSTER.connect(node)
-                .call(request, 12, ProduceResponseData.class)
+                .call(RawKafkaClient.produceRequest(topic, records), 12, ProduceResponseData.class)
                 .responses()
                 .iterator()
                 .next()

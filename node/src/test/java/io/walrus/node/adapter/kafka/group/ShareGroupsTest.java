@@ -27,8 +27,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.ListGroupsOptions;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
@@ -40,7 +38,6 @@ import org.apache.kafka.clients.consumer.ShareConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.InvalidGroupIdException;
@@ -144,7 +141,8 @@ final class ShareGroupsTest {
     @Test
     void configsSetTheStartTheLockAndTheDeliveryLimit() throws Exception {
         topicWith("poison", "crashes its consumer");
-        configure(
+        KafkaCluster.configureGroup(
+                admin,
                 "poison",
                 Map.of(
                         "share.auto.offset.reset",
@@ -313,21 +311,6 @@ final class ShareGroupsTest {
         queue.create(options);
 
         return queue;
-    }
-
-    private void configure(String group, Map<String, String> configs) throws Exception {
-        List<AlterConfigOp> changes =
-                configs.entrySet().stream()
-                        .map(
-                                one ->
-                                        new AlterConfigOp(
-                                                new ConfigEntry(one.getKey(), one.getValue()),
-                                                AlterConfigOp.OpType.SET))
-                        .toList();
-        admin.incrementalAlterConfigs(
-                        Map.of(new ConfigResource(ConfigResource.Type.GROUP, group), changes))
-                .all()
-                .get();
     }
 
     private Map<String, Optional<GroupState>> listed() throws Exception {
