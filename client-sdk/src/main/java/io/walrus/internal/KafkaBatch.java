@@ -22,7 +22,7 @@ public record KafkaBatch(
 
     private static final int HEADER_BYTES = KafkaRecordWriter.BATCH_HEADER_BYTES;
     private static final int ATTRIBUTES_AT = 21;
-    private static final int BASE_TIMESTAMP_AT = 27;
+    static final int BASE_TIMESTAMP_AT = 27;
     private static final int COUNT_AT = 57;
     private static final int CODEC_MASK = 7;
 

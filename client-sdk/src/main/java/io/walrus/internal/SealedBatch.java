@@ -42,8 +42,6 @@ public final class SealedBatch {
     /** Indexes in the Kafka batch. */
     private static final int LAST_OFFSET_DELTA_AT = 23;
 
-    private static final int BASE_TIMESTAMP_AT = 27;
-
     private final ByteBuffer fields;
     private final KafkaRecordReader records;
     private final int offsetCount;
@@ -61,7 +59,7 @@ public final class SealedBatch {
         ByteBuffer plain =
                 batch.codec()
                         .decompress(kafka.position(BATCH_HEADER_BYTES), batch.plainBytes(), arrays);
-        records = new KafkaRecordReader(plain, kafka.getLong(BASE_TIMESTAMP_AT));
+        records = new KafkaRecordReader(plain, kafka.getLong(KafkaBatch.BASE_TIMESTAMP_AT));
     }
 
     /** The caller has checked the stored length with {@link #kafkaBatchOf}. */
@@ -79,9 +77,8 @@ public final class SealedBatch {
     /** See {@link WholeBatch#isDeliverableWhole}. Reading a malformed batch reports the damage. */
     static boolean isDeliverableWhole(WholeBatch batch) {
         try {
-            return suitsKafka(batch)
+            return batch.hasTimedKafkaBatch()
                     && offsetCountOf(batch) == batch.count()
-                    && kafkaBatchOf(batch).getLong(BASE_TIMESTAMP_AT) >= 0
                     && !hasDelays(fieldsOf(batch));
         } catch (IllegalArgumentException malformed) {
             return false;

@@ -149,9 +149,12 @@ public record WholeBatch(
         return form == Form.KAFKA || (form == Form.SEALED && SealedBatch.suitsKafka(this));
     }
 
-    /**
-     * Whether it has a {@link #kafkaBatch} with timestamps, and neither holes nor delayed entries.
-     */
+    /** Whether it has a {@link #kafkaBatch} with timestamps. */
+    public boolean hasTimedKafkaBatch() {
+        return hasKafkaBatch() && kafkaBatch().getLong(KafkaBatch.BASE_TIMESTAMP_AT) >= 0;
+    }
+
+    /** Whether it {@link #hasTimedKafkaBatch}, and has neither holes nor delayed entries. */
     public boolean isDeliverableWhole() {
         return form == Form.KAFKA || (form == Form.SEALED && SealedBatch.isDeliverableWhole(this));
     }

@@ -26,6 +26,22 @@ public sealed interface GroupCommand extends Command.OnGroup {
         List<Receipt> receipts();
     }
 
+    /** A request that takes entries, and gets them as stored records. */
+    sealed interface OfRecords extends GroupCommand {
+        /** Returns the group and the limits. */
+        Take take();
+
+        @Override
+        default String topic() {
+            return take().topic();
+        }
+
+        @Override
+        default String group() {
+            return take().group();
+        }
+    }
+
     /** A request that creates a group or changes its settings. */
     sealed interface OfSettings extends GroupCommand {
         /** Returns the requested settings. */
@@ -197,16 +213,7 @@ public sealed interface GroupCommand extends Command.OnGroup {
     }
 
     /** Takes entries like {@link Take}, but returns a {@link StoredRecord} after each receipt. */
-    record TakeRecords(Take take) implements GroupCommand {
-        @Override
-        public String topic() {
-            return take.topic();
-        }
-
-        @Override
-        public String group() {
-            return take.group();
-        }
+    record TakeRecords(Take take) implements OfRecords {
 
         @Override
         public int waitMillis() {
@@ -224,20 +231,10 @@ public sealed interface GroupCommand extends Command.OnGroup {
      * @param enoughEntries the reply ends once it has this many. A final batch may exceed it, up to
      *     the maximum
      */
-    record TakeBatches(Take take, int codecs, int enoughEntries) implements GroupCommand {
+    record TakeBatches(Take take, int codecs, int enoughEntries) implements OfRecords {
         public TakeBatches {
             Range.count(enoughEntries);
             enoughEntries = Math.min(enoughEntries, take.maxEntries());
-        }
-
-        @Override
-        public String topic() {
-            return take.topic();
-        }
-
-        @Override
-        public String group() {
-            return take.group();
         }
     }
 

@@ -51,13 +51,8 @@ public final class GroupHandlers implements VerbTable.Feature {
                 GroupCommand.Take::maxBytes,
                 PeerCalls::limited);
         verbs.reads(
-                GroupCommand.TakeRecords.class,
+                GroupCommand.OfRecords.class,
                 (topic, it, call) -> take(topic, it, it.take(), call),
-                it -> it.take().maxBytes(),
-                PeerCalls::limited);
-        verbs.reads(
-                GroupCommand.TakeBatches.class,
-                this::ask,
                 it -> it.take().maxBytes(),
                 PeerCalls::limited);
         verbs.routed(GroupCommand.Acknowledge.class, this::settle);
@@ -79,7 +74,7 @@ public final class GroupHandlers implements VerbTable.Feature {
                 GroupCommand.Names.class, ReplyCodecs.NAMES, (topic, it) -> routed.names(topic));
     }
 
-    /** Answers TAKE and TAKER. One that waits for entries does so on its client's node. */
+    /** Answers TAKE, TAKER and TAKEZ. One that waits for entries does so on its client's node. */
     private void take(
             TopicMetadata topic, GroupCommand command, GroupCommand.Take take, Call<Reply> call) {
         if (take.waitMillis() > 0 && !call.isForwarded()) {

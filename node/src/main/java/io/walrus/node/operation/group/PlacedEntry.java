@@ -16,8 +16,9 @@ import java.util.function.LongConsumer;
  * @param stored an encoded {@link StoredRecord}, or a {@link PlacedBatch} in its place
  * @param key the {@link EntryKey} of a new entry in a group that is ordered by key, and otherwise
  *     {@link KeyQueues#NO_KEY}
+ * @param count the number of entries, whose places are consecutive
  */
-record PlacedEntry(long place, Buffer stored, int key) {
+record PlacedEntry(long place, Buffer stored, int key, int count) {
 
     private static final int FLAGS_AT = StoredRecord.PREFIX_BYTES;
 
@@ -25,22 +26,25 @@ record PlacedEntry(long place, Buffer stored, int key) {
         this(place, stored, KeyQueues.NO_KEY);
     }
 
+    PlacedEntry(long place, Buffer stored, int key) {
+        this(place, stored, key, PlacedBatch.isTakenBatch(stored) ? batchIn(stored).count() : 1);
+    }
+
     boolean isBatch() {
         return PlacedBatch.isTakenBatch(stored);
     }
 
     WholeBatch batch() {
-        return PlacedBatch.readTaken(Payloads.viewOf(stored, 0).slice());
+        return batchIn(stored);
     }
 
-    /** The number of entries, whose places are consecutive. */
-    int count() {
-        return isBatch() ? batch().count() : 1;
+    private static WholeBatch batchIn(Buffer stored) {
+        return PlacedBatch.readTaken(Payloads.viewOf(stored, 0).slice());
     }
 
     /** The place after the last entry. */
     long end() {
-        return place + count();
+        return place + count;
     }
 
     void forEachPlace(LongConsumer action) {

@@ -136,7 +136,7 @@ final class ReadAhead {
         int index =
                 Collections.binarySearch(
                         kept,
-                        new PlacedEntry(place, Buffer.buffer(0)),
+                        new PlacedEntry(place, Buffer.buffer(0), KeyQueues.NO_KEY, 1),
                         Comparator.comparingLong(PlacedEntry::place));
         int from = index >= 0 ? index : -index - 1;
         if (index == -1 || from == kept.size() || (index < 0 && kept.get(from - 1).end() > place)) {
@@ -204,7 +204,7 @@ final class ReadAhead {
         int left = room;
         for (PlacedEntry entry : entries) {
             left -= entry.count();
-            if (left < 0 || (entry.isBatch() && !take.takesWhole(entry.batch()))) {
+            if (left < 0 || (entry.isBatch() && !take.admits(entry.batch()))) {
                 break;
             }
             size++;

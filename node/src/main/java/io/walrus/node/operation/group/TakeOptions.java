@@ -35,9 +35,13 @@ public record TakeOptions(
     }
 
     boolean takesWhole(WholeBatch batch) {
+        return admits(batch) && batch.isDeliverableWhole();
+    }
+
+    /** Whether the batch has one of the codecs, and is within the limits. */
+    boolean admits(WholeBatch batch) {
         return PlacedBatch.isReadable(codecs, batch)
                 && batch.count() <= maxEntries
-                && batch.encodedBytes() <= maxBytes
-                && batch.isDeliverableWhole();
+                && batch.encodedBytes() <= maxBytes;
     }
 }

@@ -70,16 +70,10 @@ public final class PeerCalls {
                                     : new Reply.Entries(late.stream().map(Receipt::write).toList()),
                     reply -> entriesIn(reply).stream().map(Receipt::of).toList());
 
-    public static final ReplySize TAKER_SIZE =
+    public static final ReplySize TAKEN_RECORDS_SIZE =
             ReplySize.of(
-                    GroupCommand.TakeRecords.class,
+                    GroupCommand.OfRecords.class,
                     records -> records.take().maxBytes(),
-                    PeerCalls::limited);
-
-    public static final ReplySize TAKEZ_SIZE =
-            ReplySize.of(
-                    GroupCommand.TakeBatches.class,
-                    batches -> batches.take().maxBytes(),
                     PeerCalls::limited);
 
     private PeerCalls() {}
@@ -237,13 +231,11 @@ public final class PeerCalls {
                 take.waitMillis());
     }
 
-    public static GroupCommand.TakeRecords limited(GroupCommand.TakeRecords records, int bytes) {
-        return new GroupCommand.TakeRecords(limited(records.take(), bytes));
-    }
-
-    public static GroupCommand.TakeBatches limited(GroupCommand.TakeBatches batches, int bytes) {
-        return new GroupCommand.TakeBatches(
-                limited(batches.take(), bytes), batches.codecs(), batches.enoughEntries());
+    public static GroupCommand.OfRecords limited(GroupCommand.OfRecords records, int bytes) {
+        GroupCommand.Take take = limited(records.take(), bytes);
+        return records instanceof GroupCommand.TakeBatches batches
+                ? new GroupCommand.TakeBatches(take, batches.codecs(), batches.enoughEntries())
+                : new GroupCommand.TakeRecords(take);
     }
 
     public static PeerCall<Void> acknowledge(WorkQueue queue, List<Receipt> receipts) {

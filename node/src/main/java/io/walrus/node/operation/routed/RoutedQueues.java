@@ -117,10 +117,7 @@ public final class RoutedQueues implements WorkQueues {
                 };
         return router.callAtOnce(
                 PeerCalls.take(queue, asked, 0),
-                new Route<>(
-                        PeerCalls.TAKEN,
-                        hasBatches ? PeerCalls.TAKEZ_SIZE : PeerCalls.TAKER_SIZE,
-                        take),
+                new Route<>(PeerCalls.TAKEN, PeerCalls.TAKEN_RECORDS_SIZE, take),
                 requester);
     }
 

@@ -390,9 +390,7 @@ final class FetchedRecords implements RecordSink {
 
     /** A negative base timestamp is ruled out as in {@link #endBatchUnlessItSuits}. */
     private boolean suits(WholeBatch batch) {
-        return !codecs.isEmpty()
-                && batch.hasKafkaBatch()
-                && batch.kafkaBatch().getLong(BASE_TIMESTAMP_AT) >= 0;
+        return !codecs.isEmpty() && batch.hasTimedKafkaBatch();
     }
 
     private BatchCodec codecFor(WholeBatch batch) {

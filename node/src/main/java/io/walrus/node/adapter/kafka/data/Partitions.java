@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class Partitions {
 
     private final ClusterMetadata view;
+    private final KafkaTopics topics;
     private final Brokers cluster;
     private final int nodeId;
 
@@ -29,6 +31,7 @@ final class Partitions {
 
     Partitions(KafkaServices services, KafkaRequest request) {
         this.view = services.metadata().view();
+        this.topics = services.topics();
         this.cluster = services.brokers(request);
         this.nodeId = services.nodeId();
     }
@@ -51,7 +54,7 @@ final class Partitions {
     }
 
     /**
-     * Like the other overload, for a request that names a leader epoch. An older epoch is served,
+     * Like the first overload, for a request that names a leader epoch. An older epoch is served,
      * because every rollover raises it.
      */
     TopicMetadata find(String topic, int index, Predicate<String> right, int clientEpoch) {
@@ -60,6 +63,13 @@ final class Partitions {
             throw Errors.UNKNOWN_LEADER_EPOCH.exception();
         }
         return partition;
+    }
+
+    /** Like the first overload, for a request that names the topic by its id. */
+    TopicMetadata find(Uuid topicId, int index, Predicate<String> right) {
+        TopicMetadata topic =
+                topics.topic(view, topicId).orElseThrow(Errors.UNKNOWN_TOPIC_ID::exception);
+        return find(topic.name(), index, right);
     }
 
     /** Whether a client may have heard of this partition or epoch from a node that is ahead. */

@@ -80,7 +80,9 @@ final class ShareAcknowledgements {
         }
         Holding removed;
         try {
-            var unused = ShareFetch.find(services, request, new Partitions(services, request), key);
+            var unused =
+                    new Partitions(services, request)
+                            .find(key.topicId(), key.index(), request.rights()::mayRead);
             check(ranges);
             removed = session.remove(key, ranges);
         } catch (ApiException refused) {

@@ -130,16 +130,6 @@ final class ShareFetch {
                 request.memory().newReservation(services.memory().budget(NodeMemory.Use.REPLIES));
     }
 
-    /** Returns a partition that the client may read, or throws Kafka's exception. */
-    static TopicMetadata find(
-            KafkaServices services, KafkaRequest request, Partitions partitions, PartitionId key) {
-        TopicMetadata topic =
-                services.topics()
-                        .topic(partitions.view(), key.topicId())
-                        .orElseThrow(Errors.UNKNOWN_TOPIC_ID::exception);
-        return partitions.find(topic.name(), key.index(), request.rights()::mayRead);
-    }
-
     /** Completes when the reply has records, or the time is up. */
     CompletionStage<?> take() {
         long startNanos = services.scheduler().nanoTime();
@@ -214,7 +204,7 @@ final class ShareFetch {
     private Optional<Source> sourceOf(Partitions partitions, PartitionId key) {
         TopicMetadata partition;
         try {
-            partition = find(services, request, partitions, key);
+            partition = partitions.find(key.topicId(), key.index(), request.rights()::mayRead);
         } catch (ApiException refused) {
             fail(key, ApiError.fromThrowable(refused));
             return Optional.empty();
@@ -265,7 +255,6 @@ final class ShareFetch {
         if (hasNews.isDone()) {
             return CompletableFuture.completedStage(List.of());
         }
-        Set<BatchCodec> codecs = ConsumerCodecs.of(request).forTopic(source.partition().settings());
         int recordsMax =
                 data.shareAcquireMode() == BATCH_OPTIMIZED
                         ? Math.min(Command.BATCH_ENTRIES_MAX, 2 * portion.records())
@@ -279,18 +268,21 @@ final class ShareFetch {
         if (reserved == 0) {
             return Refusals.failed(ErrorCode.AT_LIMIT, "the consumer holds too many records");
         }
-        var options =
-                new TakeOptions(
-                        reserved,
-                        portion.bytes(),
-                        settings.holdMillis(),
-                        true,
-                        PlacedBatch.codecs(codecs::contains),
-                        Math.min(reserved, portion.records()));
-        return queues.take(source.queue(), options, requester)
+        return queues.take(source.queue(), optionsFor(source, portion, reserved), requester)
                 .whenComplete(
                         (taken, failure) ->
                                 deliver(source, failure == null ? taken : List.of(), reserved));
+    }
+
+    private TakeOptions optionsFor(Source source, Portion portion, int reserved) {
+        Set<BatchCodec> codecs = ConsumerCodecs.of(request).forTopic(source.partition().settings());
+        return new TakeOptions(
+                reserved,
+                portion.bytes(),
+                settings.holdMillis(),
+                true,
+                PlacedBatch.codecs(codecs::contains),
+                Math.min(reserved, portion.records()));
     }
 
     private void deliver(Source source, List<Buffer> entries, int reserved) {

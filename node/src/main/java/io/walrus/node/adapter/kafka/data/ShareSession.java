@@ -8,6 +8,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.errors.InvalidShareSessionEpochException;
@@ -169,16 +170,23 @@ final class ShareSession {
 
     /** Uses a reservation for delivered records. Returns false if the session has ended. */
     synchronized boolean hold(PartitionId key, Holding delivered, int reserved) {
+        return keep(key, delivered, reserved, HeldRecords::put);
+    }
+
+    /**
+     * Adds records unless their queue is gone, and frees the reservation that they leave unused.
+     */
+    private boolean keep(
+            PartitionId key, Holding some, int reserved, BiConsumer<HeldRecords, Held> add) {
         Source source = sources.get(key);
-        boolean isKept = source != null && delivered.queue().equals(source.queue);
-        int added = 0;
-        if (source != null && isKept) {
-            int before = source.held.count();
-            delivered.records().forEach(source.held::put);
-            added = source.held.count() - before;
+        if (source == null || !some.queue().equals(source.queue)) {
+            discharge((long) RECORD_BYTES * reserved);
+            return false;
         }
-        discharge((long) RECORD_BYTES * (reserved - added));
-        return isKept;
+        int countMax = source.held.count() + reserved;
+        some.records().forEach(run -> add.accept(source.held, run));
+        discharge((long) RECORD_BYTES * (countMax - source.held.count()));
+        return true;
     }
 
     /**
@@ -211,14 +219,7 @@ final class ShareSession {
      * to it.
      */
     synchronized void restore(PartitionId key, Holding removed) {
-        Source source = sources.get(key);
-        int added = 0;
-        if (source != null && removed.queue().equals(source.queue)) {
-            int before = source.held.count();
-            removed.records().forEach(source.held::putAbsent);
-            added = source.held.count() - before;
-        }
-        discharge((long) RECORD_BYTES * (removed.count() - added));
+        keep(key, removed, removed.count(), HeldRecords::putAbsent);
     }
 
     /** Frees the memory of removed records that the consumer no longer holds. */
