@@ -311,6 +311,38 @@ final class RebalancingSimulationTest {
                 });
     }
 
+    @Test
+    void partitionWithAShareConsumerSpreadsToANewZoneAndKeepsItsLeader() {
+        run(
+                5,
+                Setup.Rebalancing.DEFAULT,
+                3,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    cluster.growTo(5);
+                    cluster.machine(3).kill();
+                    time.runFor(3_000);
+                    clients.insist(new Command.Register(Script.TOPIC));
+                    var group = new ShareConsumers(clients);
+                    clients.await(group.join(() -> ShareConsumers.ACCEPT).poll());
+                    int leader = group.leader();
+
+                    cluster.machine(3).start();
+                    settle(cluster);
+
+                    assertThat(
+                                    cluster.consensus
+                                            .state()
+                                            .topic(Script.TOPIC)
+                                            .orElseThrow()
+                                            .lastSegment()
+                                            .replicas())
+                            .contains(3);
+                    assertThat(group.leader()).isEqualTo(leader);
+                    group.disconnect();
+                });
+    }
+
     /** Runs the steps while the replicas are checked, and then reads everything back. */
     private void run(int nodes, Setup.Rebalancing rebalancing, int zones, Consumer<Clients> steps) {
         run(nodes, Setup.REPLICAS, rebalancing, zones, steps);

@@ -39,6 +39,7 @@ final class LeaderBalance {
     private final Set<Integer> live;
     private final List<Integer> candidates;
     private final Predicate<StoredSegment> hasWriter;
+    private final Predicate<TopicMetadata> isPinned;
 
     /** The partitions that this node leads and may hand over. */
     private final List<TopicMetadata> led;
@@ -51,18 +52,21 @@ final class LeaderBalance {
      *
      * @param hasWriter whether the segment's writer is open on this node
      * @param isProtected whether the partition must stay where it is
+     * @param isPinned whether it must keep its leader, although its other replicas may change
      */
     LeaderBalance(
             ClusterMetadata view,
             LeaseHolder self,
             Set<Integer> live,
             Predicate<StoredSegment> hasWriter,
-            Predicate<TopicMetadata> isProtected) {
+            Predicate<TopicMetadata> isProtected,
+            Predicate<TopicMetadata> isPinned) {
         this.view = view;
         this.self = self.nodeId();
         this.live = live;
         this.candidates = ReplicaPlacement.best(view, List.of(), live);
         this.hasWriter = hasWriter;
+        this.isPinned = isPinned;
         this.led =
                 view.topics().values().stream()
                         .filter(topic -> topic.openSegment().filter(self::opened).isPresent())
@@ -107,6 +111,7 @@ final class LeaderBalance {
         }
         return led.stream()
                 .filter(TopicLeaders::appliesTo)
+                .filter(isPinned.negate())
                 .sorted(
                         Comparator.comparing(TopicMetadata::topicName)
                                 .thenComparingInt(TopicMetadata::partition))
@@ -134,7 +139,7 @@ final class LeaderBalance {
         List<TopicMetadata> resting = new ArrayList<>();
         int surplus = successors.size();
         for (TopicMetadata topic : led) {
-            if (topic.isInternal()) {
+            if (topic.isInternal() || isPinned.test(topic)) {
                 continue;
             }
             if (isWritten(topic) && Math.abs(nowMillis - arrivalMillis(topic)) < BUSY_MILLIS) {

@@ -294,7 +294,8 @@ public final class Rebalancer implements MaintainedPart {
                 self,
                 live,
                 store.writers()::wasOpened,
-                partition -> initial.protects(partition) || rollover.pins().isPinned(partition));
+                initial::protects,
+                rollover.pins()::isPinned);
     }
 
     private CompletionStage<?> handOver(List<Handover> handovers) {
