@@ -249,37 +249,30 @@ public final class CursorStore implements Closeable {
      * Makes both copies of everything whole again, if one is. A power cut may have left one of them
      * damaged or older, and the next one may tear the other while it is being set: so nothing may
      * be set before this is forced.
-     *
-     * @return whether there was anything to mend; durable with the next force
      */
-    public boolean mend(Set<Integer> used) {
+    public void mend(Set<Integer> used) {
         ByteBuffer bytes = region.bytes();
-        boolean any = mendHeader(bytes);
+        mendHeader(bytes);
         for (int slot : used) {
             long position = CursorSlotFormat.positionOf(slot);
             if (position + CursorSlotFormat.SLOT_BYTES <= bytes.limit()) {
-                any |= mend(bytes, (int) position, slot);
+                mend(bytes, (int) position, slot);
             }
         }
-        return any;
     }
 
-    private static boolean mendHeader(ByteBuffer bytes) {
-        if (areAlike(bytes, 0)) {
-            return false;
+    private static void mendHeader(ByteBuffer bytes) {
+        if (!areAlike(bytes, 0)) {
+            writeHeader(bytes, CursorSlotFormat.forcedBytesIn(bytes).orElse(bytes.limit()));
         }
-        writeHeader(bytes, CursorSlotFormat.forcedBytesIn(bytes).orElse(bytes.limit()));
-        return true;
     }
 
-    private static boolean mend(ByteBuffer bytes, int at, int slot) {
+    private static void mend(ByteBuffer bytes, int at, int slot) {
         Copy newest = areAlike(bytes, at) ? null : newest(bytes, at, slot);
-        if (newest == null) {
-            return false;
+        if (newest != null) {
+            // One of them gets the bytes that it has.
+            write(bytes, at, CursorSlotFormat.bytesOf(slot, newest));
         }
-        // One of them gets the bytes that it has.
-        write(bytes, at, CursorSlotFormat.bytesOf(slot, newest));
-        return true;
     }
 
     private static boolean areAlike(ByteBuffer bytes, int at) {

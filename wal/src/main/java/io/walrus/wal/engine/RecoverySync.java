@@ -12,8 +12,8 @@ import java.nio.file.Path;
  * The last step of opening: makes what was recovered as durable as the policy promises.
  *
  * <p>Data of a killed process may be in the page cache only. It is synced with the next sync, or
- * before anybody reads it if reads imply durability. Cursors that were moved back are synced now,
- * and so are directories, because an earlier opening may have failed to do so.
+ * before anybody reads it if reads imply durability. The cursors and the directories are always
+ * synced now, because an earlier opening may have repaired them and died before its sync.
  */
 final class RecoverySync {
 
@@ -54,10 +54,8 @@ final class RecoverySync {
 
     private void takeCursors() throws IOException {
         var known = engine.streamCursors();
-        if (known.mend()) {
-            engine.cursorsDirty().set(true);
-            engine.flusher().call(engine.flusher()::syncAll);
-        }
+        known.mend();
+        engine.flusher().call(engine.flusher()::syncCursors);
         boolean changed = known.clampAll() | known.clearUnused();
         // Last, because a flush that ran meanwhile has synced the old positions only.
         engine.cursorsDirty().set(true);

@@ -143,8 +143,8 @@ public final class StreamCursors {
     }
 
     /** Repairs cursors of which a power cut left one copy; to be synced before any cursor moves. */
-    boolean mend() {
-        return engine.cursors().mend(usedSlots());
+    void mend() {
+        engine.cursors().mend(usedSlots());
     }
 
     private Set<Integer> usedSlots() {
