@@ -148,22 +148,10 @@ public final class Flusher implements AckPolicy, EngineLoop.Body {
 
     /** Syncs everything written before; a failure fails the log. */
     public void syncAll() throws IOException {
-        sync(
-                () -> {
-                    lastSyncNanos = runtime.nanoTime();
-                    syncer.syncAll();
-                });
-    }
-
-    /** Syncs the catalog and the cursor file, but no entries; a failure fails the log. */
-    public void syncCursors() {
-        sync(syncer::syncCursors);
-    }
-
-    private void sync(Syncer.Force force) {
         health.requireHealthyToSync();
+        lastSyncNanos = runtime.nanoTime();
         try {
-            force.run();
+            syncer.syncAll();
         } catch (IOException | RuntimeException | Error cause) {
             throw health.fail(cause);
         }

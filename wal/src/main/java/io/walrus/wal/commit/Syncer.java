@@ -90,15 +90,6 @@ public final class Syncer {
         finalIfFailed(this::syncEverything);
     }
 
-    /** Syncs the cursor file, after the catalog that names its slots. */
-    synchronized void syncCursors() throws IOException {
-        finalIfFailed(
-                () -> {
-                    syncCatalog();
-                    timed(records::forceCursors);
-                });
-    }
-
     /** Runs a sync for which appends are waiting, so that even a few files are synced at once. */
     synchronized void forCommit(Force sync) throws IOException {
         isForCommit = true;

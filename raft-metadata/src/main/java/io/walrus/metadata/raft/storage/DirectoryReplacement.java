@@ -69,8 +69,9 @@ final class DirectoryReplacement {
         if (Files.exists(destination)) {
             moveOldContent(setAside(Files.readString(destination, StandardCharsets.UTF_8)));
             Files.delete(destination);
-            force(committed);
         }
+        // Also after a kill, which may have come just before this sync.
+        force(committed);
         copyNewContent(committed);
         Files.move(committed, directory.resolve(SCRATCH), StandardCopyOption.ATOMIC_MOVE);
         force(directory);

@@ -406,6 +406,10 @@ public final class FileLogStorage implements LogStorage {
         if (files.isEmpty() && !isReadOnly) {
             long number = found.isEmpty() ? 1 : numberOf(found.get(found.size() - 1));
             files.addLast(LogFile.create(directory, number, nextIndex()));
+        } else if (!isReadOnly) {
+            // A killed process may have created or written the newest file without syncing it.
+            DurableFile.force(files.getLast().path);
+            DurableFile.forceDirectory(directory);
         }
     }
 

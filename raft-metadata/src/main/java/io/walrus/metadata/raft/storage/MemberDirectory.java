@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -73,10 +74,26 @@ public final class MemberDirectory implements AutoCloseable {
         MemberDirectory locked = lock(directory);
         try {
             locked.completeReplacement();
+            locked.syncNameIfNew();
             return locked;
         } catch (RuntimeException e) {
             locked.close();
             throw e;
+        }
+    }
+
+    /** Otherwise a power cut could take the directory, with every vote and entry in it. */
+    private void syncNameIfNew() {
+        Path parent = realPath.getParent();
+        if (parent == null || Files.exists(directory.resolve(StoreFiles.IDENTITY))) {
+            return;
+        }
+        try {
+            DurableFile.forceDirectory(parent);
+        } catch (AccessDeniedException notOurs) {
+            // Then this process did not create the directory.
+        } catch (IOException e) {
+            throw cannotOpen(directory, e);
         }
     }
 
