@@ -55,7 +55,7 @@ final class RecoverySync {
     private void takeCursors() throws IOException {
         var known = engine.streamCursors();
         known.mend();
-        engine.flusher().call(engine.flusher()::syncCursors);
+        engine.cursors().force();
         boolean changed = known.clampAll() | known.clearUnused();
         // Last, because a flush that ran meanwhile has synced the old positions only.
         engine.cursorsDirty().set(true);

@@ -4,9 +4,11 @@ import io.walrus.wal.disk.Disk;
 import io.walrus.wal.format.LogLayout;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 
 /**
- * An empty file that records a failed write or sync since the machine was started.
+ * An empty file that records a failed write or sync, or an unfinished repair, since the machine was
+ * started.
  *
  * <p>It makes the next opening rewrite whole files; see {@link UnsyncedBytes}. The mark needs no
  * sync: a machine that loses it has lost its cache too, and recovery notices.
@@ -19,6 +21,10 @@ public final class FailureMark {
 
     /** As far as a failing disk lets us: one that refuses once may still take it. */
     public static void leave(Disk disk, Path dir, Throwable because) {
+        leave(disk, dir, because::addSuppressed);
+    }
+
+    static void leave(Disk disk, Path dir, Consumer<IOException> onRefusal) {
         Path mark = dir.resolve(LogLayout.FAILURE_MARK);
         for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
             try {
@@ -27,7 +33,7 @@ public final class FailureMark {
                 }
                 return;
             } catch (IOException alsoFailed) {
-                because.addSuppressed(alsoFailed);
+                onRefusal.accept(alsoFailed);
             }
         }
     }

@@ -20,12 +20,27 @@ public final class UnsyncedBytes {
     private static final int CHUNK_BYTES = 1 << 20;
 
     private final Disk disk;
+    private final Path dir;
     private final boolean hasFailed;
 
     /** Prepares to rewrite files of the log in a directory. */
     public UnsyncedBytes(Disk disk, Path dir) {
         this.disk = disk;
+        this.dir = dir;
         this.hasFailed = FailureMark.isIn(disk, dir);
+    }
+
+    /**
+     * Leaves the {@link FailureMark} until this opening has finished. If the process is killed
+     * before it has synced a repair, the next opening would otherwise see nothing to sync.
+     */
+    public void beforeRepair() {
+        FailureMark.leave(disk, dir, refused -> {});
+    }
+
+    /** Whether an earlier opening may have made repairs that are only in the page cache. */
+    public boolean mayHideRepairs() {
+        return hasFailed;
     }
 
     public void rewrite(Path path) throws IOException {

@@ -44,6 +44,8 @@ final class JournalReplay {
         if (!disk.exists(dir)) {
             return 0;
         }
+        // A killed opening may have deleted a file, which must not be replayed again.
+        disk.syncDirectory(dir);
         List<JournalFile> files = files();
         RecoveryReportBuilder report = findings;
         do {

@@ -102,8 +102,15 @@ final class StreamRecovery {
         // File numbers start again in an empty directory, so a power cut must not restore old
         // files.
         boolean wasEmptied = seqs.isEmpty() && record.startOffset() > 0 && disk.exists(dir);
-        if (dropped || wasEmptied) {
+        boolean mayHaveBeenRepaired =
+                unsynced.mayHideRepairs() && !record.sealed() && disk.exists(dir);
+        if (dropped || wasEmptied || mayHaveBeenRepaired) {
             disk.syncDirectory(dir);
+        }
+        if (mayHaveBeenRepaired && !found.isEmpty()) {
+            try (DiskFile last = disk.open(found.get(found.size() - 1).path())) {
+                last.force();
+            }
         }
         return new RecoveredStream(
                 found, highestSeq, endOffset, timestampMillis, stopped, lost, endsInGarbage, null);
@@ -192,6 +199,7 @@ final class StreamRecovery {
      * would follow those that come next.
      */
     private void drop(RecoveredFile file) throws IOException {
+        unsynced.beforeRepair();
         disk.delete(file.path());
         dropped = true;
     }
@@ -515,6 +523,7 @@ final class StreamRecovery {
     /** Forced, because what comes after it must never see the old bytes again. */
     private void cut(Path path, int position, int bytes) throws IOException {
         findings.cut(record.name(), path, position, bytes);
+        unsynced.beforeRepair();
         try (DiskFile file = disk.open(path)) {
             FileFactory.fill(file, position, position + bytes);
             file.force();

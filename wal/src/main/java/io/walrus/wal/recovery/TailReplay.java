@@ -30,17 +30,15 @@ final class TailReplay {
         if (!disk.exists(dir)) {
             return;
         }
-        boolean removed = false;
+
         for (String name : disk.list(dir)) {
             Path path = dir.resolve(name);
             replay(path, DiskFiles.readAll(disk, path));
             disk.delete(path);
-            removed = true;
         }
-        if (removed) {
-            // They must not come back: what they hold may be cut off next, and others follow there.
-            disk.syncDirectory(dir);
-        }
+        // They must not come back: what they hold may be cut off next, and others follow there. A
+        // killed opening may have deleted some.
+        disk.syncDirectory(dir);
     }
 
     private void replay(Path tailPath, ByteBuffer tail) throws IOException {

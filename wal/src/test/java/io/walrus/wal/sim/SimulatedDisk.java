@@ -203,13 +203,22 @@ public final class SimulatedDisk implements Disk {
     /** The disk after a power cut; the seed says what of the pending is kept. */
     public synchronized SimulatedDisk crash(long seed) {
         var cut = new Random(seed);
-        Names image = turnOff().copy();
         double share =
                 switch (cut.nextInt(4)) {
                     case 0 -> 0;
                     case 1 -> 1;
                     default -> cut.nextDouble();
                 };
+        return crash(cut, share);
+    }
+
+    /** The disk after a power cut that keeps all pending changes, or none of them. */
+    public synchronized SimulatedDisk crashKeeping(boolean isEverything) {
+        return crash(new Random(0), isEverything ? 1 : 0);
+    }
+
+    private SimulatedDisk crash(Random cut, double share) {
+        Names image = turnOff().copy();
         var contents = Collections.newSetFromMap(new IdentityHashMap<Contents, Boolean>());
         for (Names.Node node : image.all().values()) {
             if (!node.isDirectory() && contents.add(node.contents())) {
