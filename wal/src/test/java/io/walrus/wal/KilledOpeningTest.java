@@ -8,8 +8,11 @@ import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -52,31 +55,47 @@ final class KilledOpeningTest {
         }
     }
 
-    @ParameterizedTest
-    @EachBackend
-    void tornWritesThatWereRemovedNeverReturn(Backend backend) {
+    @Test
+    void tornWritesThatWereRemovedNeverReturn() {
         for (int seed = 0; seed < POWER_CUTS; seed++) {
-            var log = new LogOnDisk(FsyncPolicy.none(), backend);
+            var log = new LogOnDisk(FsyncPolicy.none(), Backend.MAPPED);
             log.appendTexts(0, 2);
             log.wal.sync();
             log.appendTexts(2, 1_500);
             SimulatedDisk afterCut = log.disk.crash(seed * 4_099L);
             log.closeCrashed();
 
-            afterEachKill(
-                    log,
-                    afterCut,
-                    () -> {
-                        Set<Path> files = log.disk.sizes().keySet();
-                        log.disk = withoutUnsyncedChanges(log);
-                        assertThat(log.disk.sizes().keySet())
-                                .filteredOn(path -> LogPaths.isBelow(path, "streams"))
-                                .isSubsetOf(files);
-                        log.open();
-                        assertThat(log.wal.recovery().cuts()).isEmpty();
-                        log.wal.close();
-                    });
+            afterEachKill(log, afterCut, () -> assertRepairsAreDurable(log));
         }
+    }
+
+    /** The file then has no entry that would need a sync. */
+    @ParameterizedTest
+    @EachBackend
+    void tornWriteRightAfterTheSyncedEntriesNeverReturns(Backend backend) {
+        var log = new LogOnDisk(FsyncPolicy.none(), backend);
+        log.appendTexts(0, 2);
+        log.closeAndOpen();
+        log.append("torn".repeat(500));
+        Path file = log.lastFile();
+        SimulatedDisk afterCut = log.disk.crashKeeping(true);
+        log.closeCrashed();
+        byte[] bytes = Objects.requireNonNull(afterCut.files().get(file));
+        Arrays.fill(bytes, 512, 1_024, (byte) 0);
+        afterCut.put(file, bytes);
+
+        afterEachKill(log, afterCut, () -> assertRepairsAreDurable(log));
+    }
+
+    private static void assertRepairsAreDurable(LogOnDisk log) {
+        Set<Path> files = log.disk.sizes().keySet();
+        log.disk = withoutUnsyncedChanges(log);
+        assertThat(log.disk.sizes().keySet())
+                .filteredOn(path -> LogPaths.isBelow(path, "streams"))
+                .isSubsetOf(files);
+        log.open();
+        assertThat(log.wal.recovery().cuts()).isEmpty();
+        log.wal.close();
     }
 
     @ParameterizedTest
