@@ -20,6 +20,7 @@ import java.util.function.Supplier;
  * <p>Any thread may call; nothing blocks. One turn runs at a time, so state that only the turns and
  * {@link #forget} use needs no lock.
  */
+@SuppressWarnings("this-escape") // The ticker and the serial task only store their callbacks.
 public abstract class JobRunner implements MaintainedPart {
 
     /** As the result of a turn, lets the partition sleep until it changes or is woken. */
