@@ -33,9 +33,10 @@ import java.util.concurrent.CompletionStage;
  * use, and compressed and compacted segments.</td></tr>
  * <tr><td>10</td><td>The formats that are new in version 0.4.0, such as batches that are stored whole.</td></tr>
  * <tr><td>11</td><td>The formats that are new in version 0.5.0, such as claims on the object store.</td></tr>
+ * <tr><td>12</td><td>The formats that are new in version 0.6.0.</td></tr>
  * </table>
  *
- * <p>The levels up to 10 are released, so no format may be added to them.
+ * <p>The levels up to 11 are released, so no format may be added to them.
  */
 public final class FeatureLevel {
     /** The level of the first release. */
@@ -77,8 +78,11 @@ public final class FeatureLevel {
     /** Every format that is new in version 0.5.0. */
     public static final int OWNERSHIP = 11;
 
+    /** Every format that is new in version 0.6.0. */
+    public static final int RESILIENCE = 12;
+
     /** The highest level that this release supports. */
-    public static final int NEWEST = 11;
+    public static final int NEWEST = 12;
 
     private FeatureLevel() {}
 

@@ -69,7 +69,8 @@ public record UpgradeStatus(
                     new Level(
                             FeatureLevel.OWNERSHIP,
                             "users' shares of the limits, repairing damaged merged segments, restoring large batches at their original size, protecting the object store from copies of the cluster, and attaching topics from an object store",
-                            "0.5.0"));
+                            "0.5.0"),
+                    new Level(FeatureLevel.RESILIENCE, "safeguards for attached topics", "0.6.0"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {
         var supported = new TreeMap<Integer, Integer>();
