@@ -18,7 +18,8 @@ public enum Release {
     EE2936D("ee2936d"),
     V0_2_0("0abdb27"),
     V0_3_0("b16573b"),
-    V0_4_0("063f2d5a");
+    V0_4_0("063f2d5a"),
+    V0_5_0("fdaf95058");
 
     private final String commit;
 
