@@ -3,14 +3,17 @@ package io.walrus.node.task;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
- * The background work whose latest attempt has failed, which health reports under one code. Other
- * work of the same job may well succeed meanwhile, so a failure ends only when the same work
- * succeeds or is no longer wanted.
+ * The background work whose latest attempt has failed or hangs, which health reports under one
+ * code. Other work of the same job may well succeed meanwhile, so a failure ends only when the same
+ * work succeeds or is no longer wanted.
  *
  * <p>Thread-safe. Callers must hold no lock, because the methods ask whether work is still needed.
  */
@@ -42,6 +45,13 @@ public final class FailingWork {
     private record Entry(
             Failure failure, long sinceMillis, boolean isReported, BooleanSupplier isWanted) {}
 
+    /** An attempt that has not ended. Each job runs only a few at a time. */
+    interface Running {
+        /** Returns a failure if the attempt has made no progress for this long. */
+        Optional<Failure> failureAfter(long idleMillis);
+    }
+
+    private final Set<Running> running = ConcurrentHashMap.newKeySet();
     private final Map<Work, Entry> entries = new ConcurrentHashMap<>();
     private final Predicate<Throwable> isReportedAtOnce;
 
@@ -64,6 +74,7 @@ public final class FailingWork {
         if (entries.size() >= FAILURES_MAX && !entries.containsKey(work)) {
             forgetUnwanted();
         }
+        forgetIfUnwanted(work);
         Entry old = entries.get(work);
         long sinceMillis = old == null ? nowMillis : old.sinceMillis();
         boolean isReported =
@@ -81,6 +92,21 @@ public final class FailingWork {
         entries.remove(work);
     }
 
+    void forgetIfUnwanted(Work work) {
+        Entry entry = entries.get(work);
+        if (entry != null && !entry.isWanted().getAsBoolean()) {
+            entries.remove(work, entry);
+        }
+    }
+
+    void began(Running attempt) {
+        running.add(attempt);
+    }
+
+    void ended(Running attempt) {
+        running.remove(attempt);
+    }
+
     /** Unlike {@link #current}, this is cheap enough to follow every attempt. */
     boolean hasAny(String action) {
         return entries.values().stream()
@@ -91,9 +117,11 @@ public final class FailingWork {
     /** Returns the failures in a stable order. */
     public List<Failure> current() {
         forgetUnwanted();
-        return entries.values().stream()
-                .filter(Entry::isReported)
-                .map(Entry::failure)
+        Stream<Failure> failed =
+                entries.values().stream().filter(Entry::isReported).map(Entry::failure);
+        Stream<Failure> hanging =
+                running.stream().flatMap(one -> one.failureAfter(PATIENCE_MILLIS).stream());
+        return Stream.concat(failed, hanging)
                 .sorted(Comparator.comparing(Failure::message))
                 .toList();
     }

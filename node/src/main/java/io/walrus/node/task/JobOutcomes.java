@@ -1,7 +1,9 @@
 package io.walrus.node.task;
 
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -18,6 +20,7 @@ public final class JobOutcomes {
 
     private final FailingWork failing;
     private final ClusterClock clock;
+    private final Progress progress;
     private final String action;
     private final String anySubject;
     private final FailureLog log;
@@ -29,11 +32,40 @@ public final class JobOutcomes {
      * @param anySubject stands for all subjects and for an empty one, such as "a sealed segment"
      */
     public JobOutcomes(FailingWork failing, ClusterClock clock, String action, String anySubject) {
+        this(failing, clock, new Progress(clock), action, anySubject);
+    }
+
+    /** For a job whose collaborators note its progress. */
+    public JobOutcomes(
+            FailingWork failing,
+            ClusterClock clock,
+            Progress progress,
+            String action,
+            String anySubject) {
+        this.progress = progress;
         this.failing = failing;
         this.clock = clock;
         this.action = action;
         this.anySubject = anySubject;
         this.log = new FailureLog(() -> action + " " + anySubject);
+    }
+
+    public Progress progress() {
+        return progress;
+    }
+
+    /**
+     * Runs work, which counts as failing while it makes no {@link #progress}. It is not abandoned,
+     * because a second attempt could race with it.
+     */
+    public <T> CompletionStage<T> watch(
+            String subject, String partition, Supplier<CompletionStage<T>> work) {
+        var watched = new Watched(workOf(subject, partition));
+        progress.advance();
+        failing.began(watched);
+        return CompletableFuture.completedStage(work)
+                .thenCompose(Supplier::get)
+                .whenComplete((result, failure) -> failing.ended(watched));
     }
 
     public <T> CompletionStage<T> attempt(
@@ -55,6 +87,15 @@ public final class JobOutcomes {
 
     public void succeeded(String subject, String partition) {
         failing.succeeded(workOf(subject, partition));
+        logRecovery();
+    }
+
+    void forgetIfUnwanted(String subject, String partition) {
+        failing.forgetIfUnwanted(workOf(subject, partition));
+        logRecovery();
+    }
+
+    private void logRecovery() {
         if (hasLogged && !failing.hasAny(action)) {
             hasLogged = false;
             log.succeeded();
@@ -90,5 +131,32 @@ public final class JobOutcomes {
 
     private FailingWork.Work workOf(String subject, String partition) {
         return new FailingWork.Work(action, subject.isEmpty() ? anySubject : subject, partition);
+    }
+
+    /** Health asks whether the work hangs, so that watching it needs no timer. */
+    private final class Watched implements FailingWork.Running {
+
+        private final FailingWork.Work work;
+        private final AtomicBoolean isLogged = new AtomicBoolean();
+
+        Watched(FailingWork.Work work) {
+            this.work = work;
+        }
+
+        @Override
+        public Optional<FailingWork.Failure> failureAfter(long idleMillis) {
+            if (progress.idleMillis() < idleMillis) {
+                return Optional.empty();
+            }
+            var failure =
+                    new FailingWork.Failure(
+                            work,
+                            "it has made no progress for at least %s s; check the node's disk, and restart the node if this continues"
+                                    .formatted(idleMillis / 1_000));
+            if (!isLogged.getAndSet(true)) {
+                LOG.log(System.Logger.Level.WARNING, "{0}", failure.message());
+            }
+            return Optional.of(failure);
+        }
     }
 }

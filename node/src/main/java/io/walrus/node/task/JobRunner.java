@@ -9,13 +9,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
  * Runs a background job, which is a subclass that implements {@link #concerns} and {@link
  * #takeTurn}. A partition is due when its metadata changes or its deadline passes, and costs
  * nothing in between. Each due partition gets one turn in a round. One whose turn fails is retried
- * after a {@link Backoff}, and is reported to {@link JobOutcomes}.
+ * after a {@link Backoff}, and is reported to {@link JobOutcomes}. A turn that hangs is reported
+ * too, so a long one must show its {@link Progress}.
  *
  * <p>Any thread may call; nothing blocks. One turn runs at a time, so state that only the turns and
  * {@link #forget} use needs no lock.
@@ -60,6 +62,15 @@ public abstract class JobRunner implements MaintainedPart {
     /** Returns whether a failed turn still matters to this node's health. Any thread may ask. */
     protected boolean isWanted(String partition) {
         return concerns(partition);
+    }
+
+    /**
+     * Returns the condition under which the turn that has just failed stays reported. It may
+     * outlast this node's responsibility, if the metadata shows when another node has done the
+     * work.
+     */
+    protected BooleanSupplier whileUndone(String partition) {
+        return () -> isWanted(partition);
     }
 
     /** Returns for how much longer no partition gets a turn, for example during an outage. */
@@ -166,7 +177,7 @@ public abstract class JobRunner implements MaintainedPart {
         if (!concerns(partition)) {
             due.forget(partition);
             backoffs.remove(partition);
-            outcomes.succeeded(partition, partition);
+            outcomes.forgetIfUnwanted(partition, partition);
             forget(partition);
             return CompletableFuture.completedStage(null);
         }
@@ -178,8 +189,7 @@ public abstract class JobRunner implements MaintainedPart {
 
     private CompletionStage<Long> attempt(String partition) {
         isPostponed = false;
-        return CompletableFuture.completedStage(partition)
-                .thenCompose(this::takeTurn)
+        return outcomes.watch(partition, partition, () -> takeTurn(partition))
                 .handle(
                         (millis, failure) ->
                                 failure == null
@@ -196,7 +206,8 @@ public abstract class JobRunner implements MaintainedPart {
     }
 
     private long failed(String partition, Throwable failure) {
-        outcomes.failed(partition, partition, () -> !isStopped && isWanted(partition), failure);
+        BooleanSupplier isUndone = whileUndone(partition);
+        outcomes.failed(partition, partition, () -> !isStopped && isUndone.getAsBoolean(), failure);
         return backoffs.computeIfAbsent(partition, first -> newBackoff.get()).failed();
     }
 

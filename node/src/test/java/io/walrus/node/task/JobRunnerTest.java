@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,6 +24,7 @@ final class JobRunnerTest {
     private final List<String> turns = new ArrayList<>();
     private final List<String> forgotten = new ArrayList<>();
     private final JobRunner job = new Job();
+    private CompletionStage<?> wait = CompletableFuture.completedStage(null);
     private ToLongFunction<String> turn = partition -> JobRunner.NEVER;
 
     @BeforeEach
@@ -111,6 +113,47 @@ final class JobRunnerTest {
         assertThat(failing.current()).hasSize(1);
     }
 
+    @Test
+    void hangingTurnIsReportedUntilItEnds() {
+        var answer = new CompletableFuture<Boolean>();
+        wait = answer;
+        runFor(90_000);
+        change("a", "b");
+        runFor(50_000);
+        assertThat(failing.current()).isEmpty();
+
+        // The turn still blocks the other partitions after its own has moved.
+        led.remove("a");
+        runFor(20_000);
+        assertThat(failing.current())
+                .map(FailingWork.Failure::message)
+                .singleElement()
+                .asString()
+                .startsWith("checking a has failed: it has made no progress");
+        assertThat(turns).containsExactly("a");
+
+        answer.complete(true);
+        assertThat(failing.current()).isEmpty();
+        assertThat(turns).containsExactly("a", "b");
+    }
+
+    @Test
+    void longTurnHangsOnlyAfterItsProgressHasEnded() {
+        wait =
+                job.outcomes
+                        .progress()
+                        .during(timers.delay(200_000))
+                        .thenCompose(over -> new CompletableFuture<>());
+        change("a");
+
+        for (int step = 0; step < 5; step++) {
+            runFor(50_000);
+            assertThat(failing.current()).isEmpty();
+        }
+        runFor(20_000);
+        assertThat(failing.current()).hasSize(1);
+    }
+
     private static long fail(String partition) {
         throw new IllegalStateException(partition + " has no leader");
     }
@@ -141,7 +184,8 @@ final class JobRunnerTest {
         @Override
         protected CompletionStage<Long> takeTurn(String partition) {
             turns.add(partition);
-            return after(turn.applyAsLong(partition));
+            long millis = turn.applyAsLong(partition);
+            return wait.thenApply(over -> millis);
         }
 
         @Override

@@ -342,7 +342,9 @@ public final class Cleaner extends JobRunner {
         synchronized (this) {
             running = pass;
         }
-        return pass.run()
+        // A pass measures its own progress, which stuck() reports.
+        return outcomes.progress()
+                .during(pass.run())
                 .whenComplete((done, failure) -> ended(pass, failure))
                 .thenApply(done -> NEVER);
     }

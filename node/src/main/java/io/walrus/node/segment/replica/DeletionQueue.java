@@ -133,7 +133,8 @@ public final class DeletionQueue implements Deletions {
         if (isStopped || isEmpty()) {
             return CompletableFuture.completedStage(null);
         }
-        CompletionStage<Long> batch = store.onWorker(this::deleteBatch);
+        CompletionStage<Long> batch =
+                outcomes.watch("", "", () -> store.onWorker(this::deleteBatch));
         deleting.request();
         return batch.thenCompose(this::pause).exceptionallyCompose(this::failed);
     }

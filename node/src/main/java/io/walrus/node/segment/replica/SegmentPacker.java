@@ -265,7 +265,9 @@ public final class SegmentPacker extends JobRunner {
         requireRoomFor(0);
         long readBytes = job.step();
         long syncBytes = (long) BLOCKS_PER_SYNC * store.packOptions().blockBytes();
-        return pace.after(readBytes > 0 ? readBytes : syncBytes).thenApply(over -> true);
+        return outcomes.progress()
+                .during(pace.after(readBytes > 0 ? readBytes : syncBytes))
+                .thenApply(over -> true);
     }
 
     private CompletionStage<Void> runSteps(Task task, SegmentJob job) {

@@ -210,7 +210,9 @@ public final class Scrubber extends JobRunner {
 
     @Override
     protected CompletionStage<Long> takeTurn(String all) {
-        return store.onWorker(this::step).thenCompose(pace::after).thenApply(over -> 0L);
+        return store.onWorker(this::step)
+                .thenCompose(cost -> outcomes.progress().during(pace.after(cost)))
+                .thenApply(over -> 0L);
     }
 
     /** Returns the number of bytes to charge. */

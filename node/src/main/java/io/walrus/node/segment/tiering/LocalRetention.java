@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 
 /**
  * Drops the replicas of uploaded segments that exceed their topic's local retention. A partition's
@@ -55,7 +56,7 @@ final class LocalRetention extends JobRunner {
             TieringNode node, Transfers transfers, WitnessLinks witnesses, CatalogWriter catalogs) {
         super(node.outcomesOf("offloading a segment of", "a topic"), node::newBackoff);
         this.node = node;
-        this.transfers = transfers;
+        this.transfers = transfers.of(node);
         this.catalogs = catalogs;
         this.witnesses = witnesses;
         this.pause = node.newBackoff();
@@ -67,9 +68,18 @@ final class LocalRetention extends JobRunner {
         return node.hasStore() && planFor(node.view(), partition).waitMillis() != NEVER;
     }
 
+    /** The leader changes at each rollover, often sooner than health would report a failure. */
     @Override
-    protected boolean isWanted(String partition) {
-        return planFor(node.view(), partition).due().isPresent();
+    protected BooleanSupplier whileUndone(String partition) {
+        Optional<RemoteCopy> failed = dueCopyOf(partition);
+        return () -> failed.isPresent() && failed.equals(dueCopyOf(partition));
+    }
+
+    private Optional<RemoteCopy> dueCopyOf(String partition) {
+        ClusterMetadata view = node.view();
+        return view.topic(partition)
+                .flatMap(topic -> planFor(view, topic).due())
+                .flatMap(SegmentMetadata::remote);
     }
 
     @Override
@@ -85,8 +95,12 @@ final class LocalRetention extends JobRunner {
     private Plan planFor(ClusterMetadata view, String partition) {
         return view.topic(partition)
                 .filter(node::isResponsibleFor)
-                .map(topic -> planForUnheld(view, topic).orElseGet(() -> planFor(topic)))
+                .map(topic -> planFor(view, topic))
                 .orElse(Plan.waiting(NEVER));
+    }
+
+    private Plan planFor(ClusterMetadata view, TopicMetadata topic) {
+        return planForUnheld(view, topic).orElseGet(() -> planFor(topic));
     }
 
     private Plan planFor(TopicMetadata topic) {

@@ -44,7 +44,7 @@ final class MissingObjects extends JobRunner {
     MissingObjects(TieringNode node, Transfers transfers) {
         super(node.outcomesOf("checking the missing objects of", "a topic"), node::newBackoff);
         this.node = node;
-        this.transfers = transfers;
+        this.transfers = transfers.of(node);
     }
 
     @Override

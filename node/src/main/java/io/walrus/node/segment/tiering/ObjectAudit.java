@@ -169,6 +169,7 @@ final class ObjectAudit {
 
     private <T> CompletionStage<T> paced(long bytes, CompletionStage<T> request) {
         long cost = Math.max(REQUEST_BYTES, bytes);
-        return request.thenCompose(result -> pace.after(cost).thenApply(over -> result));
+        return request.thenCompose(
+                result -> node.progress().during(pace.after(cost)).thenApply(over -> result));
     }
 }

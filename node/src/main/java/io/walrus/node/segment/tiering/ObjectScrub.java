@@ -49,8 +49,8 @@ public final class ObjectScrub {
     /** The failed attempts in a row, not counting those before the end of an outage. */
     private int failures;
 
-    public ObjectScrub(TieringNode node, long bytesPerSecond) {
-        this.node = node;
+    public ObjectScrub(TieringNode parts, long bytesPerSecond) {
+        this.node = parts.forJob();
         // The scrub must not use up the rate of the uploads.
         this.transfers = new Transfers(node);
         this.audit = new ObjectAudit(node, transfers, bytesPerSecond);
@@ -137,13 +137,18 @@ public final class ObjectScrub {
         }
         ObjectPass pass = latest.orElseThrow();
         steps.request();
-        return DONE.thenCompose(start -> node.store().onWorker(() -> pass.next(node.view())))
-                .thenCompose(next -> next.isPresent() ? visit(pass, next.get()) : finish(pass))
+        return outcomes.watch(SUBJECT, "", () -> step(pass))
                 .exceptionallyCompose(
                         failure -> {
                             outcomes.failed(SUBJECT, "", this::isRunning, failure);
                             return backOff();
                         });
+    }
+
+    private CompletionStage<Void> step(ObjectPass pass) {
+        return node.store()
+                .onWorker(() -> pass.next(node.view()))
+                .thenCompose(next -> next.isPresent() ? visit(pass, next.get()) : finish(pass));
     }
 
     private CompletionStage<Void> visit(ObjectPass pass, Target target) {

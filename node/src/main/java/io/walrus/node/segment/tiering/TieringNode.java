@@ -18,6 +18,7 @@ import io.walrus.node.task.AppendLoad;
 import io.walrus.node.task.Backoff;
 import io.walrus.node.task.JobOutcomes;
 import io.walrus.node.task.MemoryBudget;
+import io.walrus.node.task.Progress;
 import io.walrus.node.task.Scheduler;
 import java.util.Optional;
 import java.util.Set;
@@ -32,6 +33,7 @@ import java.util.function.Supplier;
  * @param liveNodes leaves out the draining nodes, although they may be running
  * @param checkpoint tries to bring the producer checkpoint up to the open segment
  * @param memory the budget of which uploads take at most a quarter. One upload may always run
+ * @param progress that of one job. Its calls to the store count, because the store watches them
  */
 public record TieringNode(
         LeaseHolder self,
@@ -41,7 +43,37 @@ public record TieringNode(
         Function<TopicMetadata, CompletionStage<Boolean>> checkpoint,
         AppendLoad load,
         MemoryBudget memory,
-        Scheduler scheduler) {
+        Scheduler scheduler,
+        Progress progress) {
+
+    public TieringNode(
+            LeaseHolder self,
+            MetadataService metadata,
+            SegmentStore store,
+            Supplier<Set<Integer>> liveNodes,
+            Function<TopicMetadata, CompletionStage<Boolean>> checkpoint,
+            AppendLoad load,
+            MemoryBudget memory,
+            Scheduler scheduler) {
+        this(
+                self,
+                metadata,
+                store,
+                liveNodes,
+                checkpoint,
+                load,
+                memory,
+                scheduler,
+                new Progress(store.clock()));
+    }
+
+    /**
+     * Returns the same parts with their own progress, so that a busy job cannot hide a hung one.
+     */
+    TieringNode forJob() {
+        return new TieringNode(
+                self, metadata, store, liveNodes, checkpoint, load, memory, scheduler);
+    }
 
     ClusterMetadata view() {
         return metadata.view();
@@ -71,7 +103,8 @@ public record TieringNode(
     }
 
     JobOutcomes outcomesOf(String action, String anySubject) {
-        return new JobOutcomes(store.remote().failingWork(), store.clock(), action, anySubject);
+        return new JobOutcomes(
+                store.remote().failingWork(), store.clock(), progress, action, anySubject);
     }
 
     long monotonicMillis() {
@@ -98,7 +131,7 @@ public record TieringNode(
     }
 
     <T> CompletionStage<T> call(RemoteStore.Call<T> call) {
-        return store.remote().call(Lane.BACKGROUND, call);
+        return progress.during(store.remote().call(Lane.BACKGROUND, call));
     }
 
     /** Reads a range, which is empty if a working store lacks the object. */

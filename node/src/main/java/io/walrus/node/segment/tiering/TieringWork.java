@@ -30,18 +30,18 @@ public final class TieringWork implements MaintainedPart {
             OldSegments old,
             ToLongFunction<StoredTopic> pausedMillis) {
         this.transfers = new Transfers(node);
-        this.uploads = new Uploads(node);
-        var catalogs = new CatalogWriter(node);
+        this.uploads = new Uploads(node.forJob());
+        var catalogs = new CatalogWriter(node.forJob());
         this.jobs =
                 List.of(
                         uploads,
-                        new Uploader(node, uploads, transfers),
-                        new LocalRetention(node, transfers, witnesses, catalogs),
-                        new MissingObjects(node, transfers),
-                        new GarbageDeletion(node),
+                        new Uploader(node.forJob(), uploads, transfers),
+                        new LocalRetention(node.forJob(), transfers, witnesses, catalogs),
+                        new MissingObjects(node.forJob(), transfers),
+                        new GarbageDeletion(node.forJob()),
                         catalogs,
-                        new CatalogRemoval(node),
-                        new Folder(node, uploads, old, pausedMillis));
+                        new CatalogRemoval(node.forJob()),
+                        new Folder(node.forJob(), uploads, old, pausedMillis));
     }
 
     public Uploads uploads() {

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,12 +48,25 @@ final class Transfers {
     private final TieringNode node;
     private final SegmentStore store;
     private final Pace pace;
-    private volatile boolean isStopped;
+    private final AtomicBoolean isStopped;
 
     Transfers(TieringNode node) {
+        this(
+                node,
+                new Pace(Pace.Kind.TRANSFER, BYTES_PER_SECOND, node.load()),
+                new AtomicBoolean());
+    }
+
+    private Transfers(TieringNode node, Pace pace, AtomicBoolean isStopped) {
         this.node = node;
         this.store = node.store();
-        this.pace = new Pace(Pace.Kind.TRANSFER, BYTES_PER_SECOND, node.load());
+        this.pace = pace;
+        this.isStopped = isStopped;
+    }
+
+    /** Returns transfers that share this rate and stop, and count as the progress of one job. */
+    Transfers of(TieringNode job) {
+        return new Transfers(job, pace, isStopped);
     }
 
     /**
@@ -142,11 +156,11 @@ final class Transfers {
     }
 
     void stop() {
-        isStopped = true;
+        isStopped.set(true);
     }
 
     boolean isStopped() {
-        return isStopped;
+        return isStopped.get();
     }
 
     private CompletionStage<Boolean> checkRange(String key, ObjectCheck check) {
@@ -159,7 +173,7 @@ final class Transfers {
                 };
         RemoteStore.Call<Integer> read =
                 objects -> objects.read(key, check.position(), check.length(), receiver);
-        return pace.after(check.length() / VERIFY_SPEEDUP)
+        return pauseAfter(check.length() / VERIFY_SPEEDUP)
                 .thenCompose(over -> node.readOr(0, read))
                 .thenApply(check::endRange);
     }
@@ -203,7 +217,7 @@ final class Transfers {
                 return node.call(this::send);
             }
             return onWorker(segment, encoder.nextOffset(), this::encode)
-                    .thenCompose(pace::after)
+                    .thenCompose(Transfers.this::pauseAfter)
                     .thenApply(over -> true);
         }
 
@@ -271,8 +285,12 @@ final class Transfers {
         return store.onWorker(() -> store.replicas().read(segment, offset, read));
     }
 
+    private CompletionStage<Void> pauseAfter(long bytes) {
+        return node.progress().during(pace.after(bytes));
+    }
+
     private void requireRunning() {
-        if (isStopped) {
+        if (isStopped()) {
             throw Reason.CHANGED.refusal("the node is stopping");
         }
     }

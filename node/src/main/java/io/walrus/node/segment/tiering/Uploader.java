@@ -1,6 +1,7 @@
 package io.walrus.node.segment.tiering;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
@@ -8,6 +9,7 @@ import io.walrus.metadata.TopicSettings;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Backoff;
+import io.walrus.node.task.JobOutcomes;
 import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.Reservation;
@@ -23,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,7 +74,7 @@ final class Uploader extends JobRunner {
             new AtomicReference<>(new CompletableFuture<>());
 
     Uploader(TieringNode node, Uploads uploads, Transfers transfers) {
-        super(node.outcomesOf("uploading", "a sealed segment"), node::newBackoff);
+        super(outcomesOn(node), node::newBackoff);
         this.node = node;
         this.store = node.store();
         this.uploads = uploads;
@@ -152,8 +155,13 @@ final class Uploader extends JobRunner {
         CompletionStage<Void> freed = Objects.requireNonNull(nextEnd.get());
         return tryStart(view.topic(partition).orElseThrow(), first.get())
                 ? after(0)
-                : freed.thenCompose(
-                        ended -> isStopped() || pauseMillis() > 0 ? after(0) : takeTurn(partition));
+                : node.progress()
+                        .during(freed)
+                        .thenCompose(
+                                ended ->
+                                        isStopped() || pauseMillis() > 0
+                                                ? after(0)
+                                                : takeTurn(partition));
     }
 
     private boolean isDue(ClusterMetadata view, Candidate candidate) {
@@ -212,15 +220,26 @@ final class Uploader extends JobRunner {
         }
         running.put(segment, memory);
         Stages.onComplete(
-                uploads.run(
-                        segment,
-                        segment.number(),
-                        key -> transfers.write(topic, segment.number(), key)),
+                upload(topic, segment),
                 (isPublished, failure) -> {
                     memory.close();
                     ended(candidate, failure == null && isPublished, failure);
                 });
         return true;
+    }
+
+    /** Uploads outlast their turns and run side by side, so each is watched separately. */
+    private CompletionStage<Boolean> upload(TopicMetadata topic, StoredSegment segment) {
+        TieringNode job = node.forJob();
+        int number = segment.number();
+        Function<String, CompletionStage<MetadataCommand>> write =
+                key -> transfers.of(job).write(topic, number, key);
+        return outcomesOn(job)
+                .watch(segment.toString(), topic.name(), () -> uploads.run(segment, number, write));
+    }
+
+    private static JobOutcomes outcomesOn(TieringNode job) {
+        return job.outcomesOf("uploading", "a sealed segment");
     }
 
     private void ended(Candidate candidate, boolean isPublished, @Nullable Throwable failure) {

@@ -3,14 +3,21 @@ package io.walrus.node.segment.tiering;
 import static io.walrus.node.segment.tiering.TieredNodes.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.observe.health.HealthReason;
 import io.walrus.node.observe.health.LocalFaults;
+import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.FailingWork;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -110,6 +117,57 @@ final class JobOutcomesTest {
 
         assertStaysReported("deleting own/");
         assertRecovers();
+    }
+
+    @Test
+    void hangingUploadIsReportedWhileOthersSucceed() {
+        nodes.metadata.way(FakeMetadata.Way.DEAD_BEFORE);
+        nodes.seal(TOPIC);
+        nodes.runFor(30_000);
+        nodes.metadata.way(FakeMetadata.Way.GOOD);
+        nodes.seal(TOPIC);
+        nodes.runFor(30_000);
+
+        assertThat(nodes.row(2).isUploaded()).isTrue();
+        assertStaysReported("uploading segment 1 of orders has failed: it has made no progress");
+    }
+
+    @Test
+    void scrubThatWaitsForItsRateDoesNotHang() {
+        nodes.seal(TOPIC);
+        nodes.runFor(2_000);
+        ObjectScrub scrub = nodes.newScrub(100);
+        scrub.start();
+        nodes.runFor(90_000);
+
+        assertThat(scrub.runningMillis()).isPositive();
+        assertThat(healthAfterAProbe()).isEmpty();
+    }
+
+    @Test
+    void failingOffloadIsStillReportedAfterTheLeaderHasChanged() {
+        nodes.seal(TOPIC);
+        nodes.runFor(2_000);
+        refuse("read"::equals);
+        nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_BYTES, "0");
+        assertStaysReported("offloading a segment of orders");
+
+        nodes.register(2, 1);
+        nodes.live.add(2);
+        TopicMetadata topic = nodes.topic(TOPIC);
+        nodes.apply(
+                new MetadataCommand.SealReplicated(
+                        new SegmentId(TOPIC, 2),
+                        topic.epoch(),
+                        "store-1",
+                        0,
+                        CursorPosition.START,
+                        Optional.of(MetadataCommand.Placement.single(2)),
+                        topic.lastSegment().copies()));
+        assertStaysReported("offloading a segment of orders");
+
+        nodes.apply(new TieringCommand.Offload(new SegmentId(TOPIC, 1), nodes.copy(1).key()));
+        assertThat(healthAfterAProbe()).isEmpty();
     }
 
     @Test
