@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.cli.command.Confirmation;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
@@ -16,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** All destructive commands ask in the same way. */
+/** Destructive commands ask in the same way, but never stop a script that a release let run. */
 class ConfirmationTest extends CliAtServer {
 
     private static final Set<String> DESTRUCTIVE =
@@ -36,10 +37,7 @@ class ConfirmationTest extends CliAtServer {
                 "topic delete t",
                 "group delete t g",
                 "group move t g end",
-                "cursor delete t c",
-                "node remove 2 --force",
-                "node leave",
-                "restore --abort"
+                "cursor delete t c"
             })
     void personWhoDeclinesChangesNothing(String line) {
         CliRun run = run(typing("\n"), line);
@@ -48,6 +46,24 @@ class ConfirmationTest extends CliAtServer {
                 .matches("This .*\\.\\RContinue\\? \\[y/N] walrus: nothing was changed\\R");
         assertThat(run.exitCode()).isEqualTo(ExitCode.REFUSED);
         assertThat(changesReceived()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "node remove 2 --force",
+                "node leave",
+                "restore --abort",
+                "profile delete p"
+            })
+    void scriptAtATerminalIsNotAsked(String line) {
+        useServer(request -> new Reply.Err(ErrorCode.FORBIDDEN, "not today"));
+        String[] words = ("--addr " + server.address() + " " + line).split(" ");
+
+        CliRun piped = withNode(new CliRun()).run(words);
+        CliRun atTerminal = withNode(typing("")).run(words);
+
+        assertThat(atTerminal.err()).isEqualTo(piped.err()).containsAnyOf("not today", "profile");
     }
 
     @Test
@@ -99,8 +115,11 @@ class ConfirmationTest extends CliAtServer {
         return new CliRun().atTerminal(Path.of("never-written")).input(answer);
     }
 
+    private static CliRun withNode(CliRun run) {
+        return run.with(WalrusCommandLine.withMemberCommands(new Node()));
+    }
+
     private CliRun run(CliRun how, String line) {
-        return how.with(WalrusCommandLine.withMemberCommands(new Node()))
-                .run((line + " --addr " + server.address()).split(" "));
+        return withNode(how).run((line + " --addr " + server.address()).split(" "));
     }
 }

@@ -10,6 +10,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
@@ -29,18 +30,37 @@ public record CliResult(int exitCode, String out, String err, boolean tookFastPa
     /** Likewise, for a test that watches the output while the command runs. */
     public static CliResult of(
             String address, String line, String input, ByteArrayOutputStream out) {
+        return of(address, line, input, out, Optional.empty());
+    }
+
+    /** Likewise, at a terminal. The prompt saves its history in the directory. */
+    public static CliResult atTerminal(String address, String line, String typed, Path dir) {
+        return of(
+                address,
+                line,
+                typed,
+                new ByteArrayOutputStream(),
+                Optional.of(dir.resolve("history")));
+    }
+
+    private static CliResult of(
+            String address,
+            String line,
+            String input,
+            ByteArrayOutputStream out,
+            Optional<Path> terminalHistory) {
         var err = new ByteArrayOutputStream();
         var streams =
                 new CliStreams(
                         new ByteArrayInputStream(input.getBytes(UTF_8)),
                         out,
                         new PrintStream(err, true, UTF_8),
-                        false,
+                        terminalHistory.isPresent(),
                         false,
                         false,
                         false,
                         UTF_8,
-                        Path.of("never-written"));
+                        terminalHistory.orElse(Path.of("never-written")));
         String[] arguments =
                 Stream.of(("--addr " + address + " " + line).strip().split(" ", -1))
                         .toArray(String[]::new);

@@ -93,9 +93,9 @@ abstract class PolicyChangeCommand extends PolicyCommand implements Runnable {
         }
         if (locksOut) {
             root().note("warning: this change " + LOCKOUT);
-        }
-        if (locksOut || plan.removal().isPresent()) {
             options.confirm(root(), plan.removal().stream().map(effect -> "This " + effect + "."));
+        } else if (!options.isDryRun()) {
+            plan.removal().ifPresent(effect -> options.confirmation().askAtPrompt(root(), effect));
         }
     }
 }

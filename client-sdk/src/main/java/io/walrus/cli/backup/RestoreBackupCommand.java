@@ -124,7 +124,7 @@ final class RestoreBackupCommand extends ServerCommand implements Runnable {
     }
 
     private void abort(WalrusCommand root) {
-        confirmation.ask(root, "deletes everything that an unfinished restore has copied");
+        confirmation.askAtPrompt(root, "deletes everything that an unfinished restore has copied");
         ServerConnection connection = connect();
         FrameLimit limit = FrameLimit.of(connection.call(new Command.Hello()));
         try (var calls = new BackupCalls(connection, limit)) {

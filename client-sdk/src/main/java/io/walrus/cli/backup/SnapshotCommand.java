@@ -158,8 +158,8 @@ final class SnapshotCommand extends Subcommand.Parent {
                 numbers = choose(new PruneRun(directory, root().streams()));
             }
             if (!numbers.isEmpty()) {
-                confirmation.ask(
-                        root(),
+                confirmation.require(
+                        spec(),
                         "permanently deletes %s of %s"
                                 .formatted(BackupManifest.named(numbers), dir));
             }
@@ -288,7 +288,7 @@ final class SnapshotCommand extends Subcommand.Parent {
                 } else if (names.isEmpty()) {
                     list(bucket.locks(), dir);
                 } else {
-                    confirmation.ask(
+                    confirmation.askAtPrompt(
                             root(),
                             "removes the locks, which can damage the backup if their processes are still running");
                     bucket.unlock(names);

@@ -38,7 +38,7 @@ public final class NodeLeaveCommand extends ServerCommand implements Runnable {
     @Override
     public void run() {
         ServerConnection connection = connectToOneNode();
-        confirmation.ask(
+        confirmation.askAtPrompt(
                 root(),
                 "permanently removes the node from its cluster and stops it"
                         + (force ? ", even if that loses entries" : ""));

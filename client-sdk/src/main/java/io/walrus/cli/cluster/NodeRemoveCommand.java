@@ -30,7 +30,7 @@ public final class NodeRemoveCommand extends ServerCommand implements Runnable {
 
     @Override
     public void run() {
-        confirmation.ask(
+        confirmation.askAtPrompt(
                 root(),
                 "permanently removes node %d from the cluster%s"
                         .formatted(node, force ? ", even if that loses entries" : ""));

@@ -9,7 +9,8 @@ import picocli.CommandLine.Option;
 
 /**
  * {@code --dry-run} and {@code --yes}, for a change that may remove entries or end a guarantee. A
- * person at a terminal is asked first, and a script gets the warnings and continues.
+ * person at Walrus's prompt is asked first, and a script gets the warnings and continues. Starting
+ * compaction asks at any terminal, as it has in every release.
  */
 public final class ChangeOptions {
 
@@ -51,7 +52,9 @@ public final class ChangeOptions {
             root.note(
                     "note: the node runs an earlier release, which does not report the guarantees that would end");
         }
-        if (previews.stream().anyMatch(Preview::needsConsent)) {
+        boolean mayAsk =
+                root.isAtPrompt() || previews.stream().anyMatch(Preview::startsCompactingEntries);
+        if (mayAsk && previews.stream().anyMatch(Preview::needsConsent)) {
             confirm(
                     root,
                     previews.stream()
@@ -73,7 +76,7 @@ public final class ChangeOptions {
         limited(warnings.distinct()).forEach(warning -> root.note("warning: " + warning));
     }
 
-    /** If a person is to be asked, shows these lines, and fails unless the answer is yes. */
+    /** At any terminal, shows these lines, and fails unless the answer is yes. */
     public void confirm(WalrusCommand root, Stream<String> removals) {
         if (!isDryRun) {
             confirmation.ask(root, limited(removals));

@@ -13,18 +13,19 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /**
- * The option {@code --yes}, and the question that every destructive command asks at a terminal
- * without it. An {@code effect} completes a sentence that starts with "This".
+ * The option {@code --yes}, and the question that a destructive command asks without it. An {@code
+ * effect} completes a sentence that starts with "This".
+ *
+ * <p>A script inherits the terminal from which it is started. A command that any release ran
+ * without a question must therefore use {@link #askAtPrompt}.
  */
 public final class Confirmation {
     private static final int ANSWER_CHARS_MAX = 100;
 
-    @Option(
-            names = "--yes",
-            description = "Confirm the change, instead of being asked at a terminal.")
+    @Option(names = "--yes", description = "Confirm the change, so that the command never asks.")
     private boolean isGiven;
 
-    /** Whether a person will be asked. */
+    /** Whether {@link #require} will ask a person. */
     public boolean asks(WalrusCommand root) {
         return !isGiven && root.streams().inIsTerminal();
     }
@@ -32,7 +33,7 @@ public final class Confirmation {
     /** Fails unless a person agrees, or the command has {@code --yes}. */
     public void require(CommandSpec command, String effect) {
         requireOfScript(command, effect);
-        ask(WalrusCommand.rootOf(command), effect);
+        ask(WalrusCommand.rootOf(command), List.of("This " + effect + "."));
     }
 
     /** Stops a script without {@code --yes} early, if a person is to be asked later. */
@@ -46,9 +47,11 @@ public final class Confirmation {
         }
     }
 
-    /** Fails if a person declines. A script continues, even without {@code --yes}. */
-    public void ask(WalrusCommand root, String effect) {
-        ask(root, List.of("This " + effect + "."));
+    /** Fails if a person declines at Walrus's own prompt. Anywhere else, nobody is asked. */
+    public void askAtPrompt(WalrusCommand root, String effect) {
+        if (root.isAtPrompt()) {
+            ask(root, List.of("This " + effect + "."));
+        }
     }
 
     void ask(WalrusCommand root, List<String> sentences) {

@@ -192,9 +192,7 @@ public record Preview(
     List<String> outcome() {
         long compactable = report.counts().compactableEntries();
         String removal = "would remove " + removed();
-        if (compactable == 0
-                && report.ended().stream()
-                        .noneMatch(one -> one.guarantee().equals("key_history"))) {
+        if (compactable == 0 && !startsCompaction()) {
             return List.of(removal);
         }
         String compaction =
@@ -224,6 +222,14 @@ public record Preview(
         return report.ended().stream()
                 .filter(one -> !one.guarantee().equals(RETAINED_ENTRIES))
                 .map(Consequences.Ended::message);
+    }
+
+    private boolean startsCompaction() {
+        return report.ended().stream().anyMatch(one -> one.guarantee().equals("key_history"));
+    }
+
+    boolean startsCompactingEntries() {
+        return startsCompaction() && entries() + report.counts().keptEntries() > 0;
     }
 
     /** A topic without entries has nothing to lose yet. */

@@ -167,7 +167,7 @@ public final class ProfileCommand extends Subcommand.Parent {
     void delete(
             @Parameters(paramLabel = "NAME", description = NAME) String name,
             @Mixin Confirmation confirmation) {
-        confirmation.ask(root(), "permanently deletes profile " + name);
+        confirmation.askAtPrompt(root(), "permanently deletes profile " + name);
         boolean wasCurrent = isCurrent(name);
         if (wasCurrent) {
             profiles().setCurrent(null);

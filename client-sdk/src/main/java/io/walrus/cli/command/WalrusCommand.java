@@ -55,6 +55,7 @@ public final class WalrusCommand implements Callable<Integer>, AutoCloseable {
     private final EntryWriter writer;
     private final ToIntFunction<WalrusCommand> prompt;
     private ServerConnection connection;
+    private boolean isAtPrompt;
 
     /** The flags with which the connection was opened, and the settings that they resolved to. */
     private ConnectionSettings openedFlags = ConnectionSettings.NONE;
@@ -83,7 +84,17 @@ public final class WalrusCommand implements Callable<Integer>, AutoCloseable {
                                     opened.text(ConnectionSetting.PROFILE),
                                     opened.text(ConnectionSetting.ADDR)));
         }
-        return prompt.applyAsInt(this);
+        isAtPrompt = true;
+        try {
+            return prompt.applyAsInt(this);
+        } finally {
+            isAtPrompt = false;
+        }
+    }
+
+    /** Whether the running command is a line of the prompt. */
+    boolean isAtPrompt() {
+        return isAtPrompt;
     }
 
     /** The root above a command, however deep it stands. */

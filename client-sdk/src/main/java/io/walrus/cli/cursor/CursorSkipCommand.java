@@ -49,7 +49,7 @@ final class CursorSkipCommand extends ServerCommand implements Runnable {
         if (word != null) {
             word.checkAppliesTo(partitions);
         }
-        confirmation.ask(
+        confirmation.askAtPrompt(
                 root(),
                 "moves the shared cursor of %s forward, so 'walrus get' will never return the skipped entries"
                         .formatted(topic));

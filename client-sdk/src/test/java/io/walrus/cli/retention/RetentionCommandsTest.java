@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -81,19 +82,25 @@ class RetentionCommandsTest extends CliAtServer {
 
     @ParameterizedTest
     @ValueSource(strings = {"topic retention orders", "topic create orders", "cluster retention"})
-    void terminalAsksBeforeEntriesAreRemoved(String command) {
+    void onlyThePromptAsksBeforeEntriesAreRemoved(String command, @TempDir Path dir) {
         useServerWith("everything", EXCESS.formatted("false"));
 
-        CliRun refused = atTerminal("\n", command + " --keep-age 7d");
+        CliRun refused = atPrompt(dir, command + " --keep-age 7d\n\n");
         assertThat(refused.err().replace(",", ""))
                 .contains("permanently removes", "3000000", "[y/N]");
-        assertThat(refused.exitCode()).isOne();
         assertThat(rulesSet()).isEmpty();
 
-        assertThat(atTerminal("y\n", command + " --keep-age 7d").exitCode()).isZero();
-        assertThat(atTerminal("", command + " --keep-age 7d --yes").err()).doesNotContain("[y/N]");
-        assertThat(run((command + " --keep-age 7d").split(" ")).err()).doesNotContain("[y/N]");
+        atPrompt(dir, command + " --keep-age 7d\ny\n");
+        assertThat(atPrompt(dir, command + " --keep-age 7d --yes\n").err()).doesNotContain("[y/N]");
+        assertThat(atTerminal("", command + " --keep-age 7d").err()).doesNotContain("[y/N]");
         assertThat(rulesSet()).hasSize(3);
+    }
+
+    private CliRun atPrompt(Path dir, String typed) {
+        return new CliRun()
+                .atTerminal(dir.resolve("history"))
+                .input(typed)
+                .run("--addr", server.address());
     }
 
     private CliRun atTerminal(String typed, String command) {

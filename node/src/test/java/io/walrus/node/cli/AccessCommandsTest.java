@@ -75,6 +75,28 @@ class AccessCommandsTest {
     }
 
     @Test
+    @SuppressWarnings("try") // The commands reach the node by its address.
+    void removalsAskOnlyAtThePrompt() throws IOException {
+        try (NodeFixture node = start("secret", true)) {
+            createUser(ROOT.token(), "ada");
+            root("quota set --user ada --produce 1MiB").succeeded();
+            root("acl add --user ada --producer --topic orders").succeeded();
+            String login = "--token-file " + Files.writeString(dir.resolve("login"), ROOT.token());
+
+            for (String line :
+                    List.of(
+                            "quota remove --user ada",
+                            "acl remove --user ada --all",
+                            "user delete ada")) {
+                assertThat(CliResult.atTerminal(address, login, line + "\nn\n", dir).err())
+                        .contains("[y/N]", "nothing was changed");
+                CliResult.atTerminal(address, login + " " + line, "", dir).succeeded();
+            }
+            assertThat(root("user list").out()).doesNotContain("ada");
+        }
+    }
+
+    @Test
     void checkAgreesWithTheNodeAboutRightsOnTheCluster() throws IOException {
         try (NodeFixture node = start("secret", true)) {
             String ops = createUser(ROOT.token(), "ops");

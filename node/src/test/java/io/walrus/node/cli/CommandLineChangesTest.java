@@ -1,6 +1,5 @@
 package io.walrus.node.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,13 +7,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.walrus.cli.CliStreams;
-import io.walrus.cli.WalrusCommandLine;
 import io.walrus.node.CliResult;
 import io.walrus.node.junit.WalrusExtension;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -23,6 +17,7 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
@@ -34,6 +29,7 @@ class CommandLineChangesTest {
     @RegisterExtension private static final WalrusExtension WALRUS = WalrusExtension.nodes(2);
 
     private static final AtomicInteger TOPICS = new AtomicInteger();
+    @TempDir private Path dir;
     private final String topic = "changed" + TOPICS.incrementAndGet();
 
     @ParameterizedTest
@@ -62,9 +58,13 @@ class CommandLineChangesTest {
         }
 
         assertThat(run(change + " --dry-run").err()).contains(warning);
-        assertThat(type(change, "n\n").failedWith(1))
-                .contains(warning, "[y/N]", "nothing was changed");
-        assertThat(run(change).err()).contains("warning: ", warning).doesNotContain("[y/N]");
+        assertThat(declineAtPrompt(change)).contains(warning, "[y/N]", "nothing was changed");
+        CliResult script = type(change, "");
+        if (change.endsWith("--compact")) {
+            assertThat(script.failedWith(1)).contains("[y/N]");
+            script = run(change);
+        }
+        assertThat(script.succeeded().err()).contains("warning: ", warning).doesNotContain("[y/N]");
         assertThat(type(change, "").succeeded().err()).doesNotContain("warning");
     }
 
@@ -76,6 +76,17 @@ class CommandLineChangesTest {
                 .contains("already exists");
 
         assertThat(run("state T").out()).contains("\"replicas_wanted\":2", "\"everything\"");
+    }
+
+    @Test
+    void cursorSkipAsksOnlyAtThePrompt() {
+        create("--compress");
+
+        assertThat(declineAtPrompt("cursor skip T end")).contains("[y/N]");
+        assertThat(run("get T").out()).isNotEmpty();
+
+        type("cursor skip T end", "").succeeded();
+        assertThat(run("get T").out()).isEmpty();
     }
 
     @Test
@@ -218,23 +229,11 @@ class CommandLineChangesTest {
     }
 
     private CliResult type(String line, String typed) {
-        var screen = new ByteArrayOutputStream();
-        var terminal =
-                new CliStreams(
-                        new ByteArrayInputStream(typed.getBytes(UTF_8)),
-                        screen,
-                        new PrintStream(screen, true, UTF_8),
-                        true,
-                        false,
-                        false,
-                        false,
-                        UTF_8,
-                        Path.of("never-written"),
-                        address());
-        int exitCode =
-                WalrusCommandLine.run(
-                        terminal, line.replace("T", topic).split(" ", -1), () -> new Object[0]);
-        return new CliResult(exitCode, "", screen.toString(UTF_8), false);
+        return CliResult.atTerminal(address(), line.replace("T", topic), typed, dir);
+    }
+
+    private String declineAtPrompt(String line) {
+        return type("", line.replace("T", topic) + "\nn\n").err();
     }
 
     private static String address() {
