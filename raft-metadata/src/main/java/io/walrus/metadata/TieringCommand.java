@@ -110,6 +110,29 @@ public sealed interface TieringCommand extends MetadataCommand {
         }
     }
 
+    /**
+     * Advances a partition's {@link CatalogCheckpoint}, after a catalog with these keys was
+     * verified.
+     */
+    record CheckpointCatalog(String topic, long topicId, String owner, List<String> keys)
+            implements TieringCommand {
+        public CheckpointCatalog {
+            Objects.requireNonNull(topic, "topic");
+            Objects.requireNonNull(owner, "owner");
+            keys = List.copyOf(keys);
+        }
+
+        @Override
+        public Optional<String> about() {
+            return Optional.of(topic);
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.RESILIENCE;
+        }
+    }
+
     /** Drops all replicas of a segment. It is refused unless the key is its intact copy. */
     record Offload(SegmentId segment, String key) implements OfCopy {}
 

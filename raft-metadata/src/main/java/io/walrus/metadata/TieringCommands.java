@@ -41,6 +41,9 @@ final class TieringCommands {
         if (command instanceof TieringCommand.OfCopy ofCopy) {
             return onCopy(state, ofCopy);
         }
+        if (command instanceof TieringCommand.CheckpointCatalog checkpoint) {
+            return checkpoint(state, tiering, checkpoint);
+        }
         if (command instanceof TieringCommand.AbandonUploads abandon) {
             tiering = tiering.abandoned(abandon.keys());
         } else if (command instanceof TieringCommand.RevokeUploads revoke) {
@@ -198,11 +201,31 @@ final class TieringCommands {
                 segment.withRemote(command.copy()).withSize(segment.size().orElse(command.size())));
     }
 
+    private static Transition checkpoint(
+            ClusterMetadata state, Tiering tiering, TieringCommand.CheckpointCatalog command) {
+        TopicMetadata topic = TopicCommands.topicWithId(state, command.topic(), command.topicId());
+        if (topic == null) {
+            return TopicCommands.gone(state, command.topic());
+        }
+        if (!tiering.owner().equals(command.owner())) {
+            return wrongState(state, "the owner " + command.owner(), tiering.owner());
+        }
+        CatalogCheckpoint next =
+                CatalogCheckpoint.advanced(state, topic, Set.copyOf(command.keys()));
+        return topic.catalog().equals(Optional.of(next))
+                ? Commands.unchanged(state)
+                : Commands.changed(state.withTopic(topic.withCatalog(next)));
+    }
+
     private static Transition replace(
             ClusterMetadata state, SegmentId id, SegmentMetadata segment) {
         TopicMetadata topic = state.topic(id.topic()).orElseThrow();
         SegmentMetadata next = offloadedIfUnheld(state, segment);
-        return topic.segment(id.number()).orElseThrow().equals(next)
+        SegmentMetadata old = topic.segment(id.number()).orElseThrow();
+        if (next.isUploaded() && !old.isUploaded() && topic.catalog().isPresent()) {
+            topic = topic.withCatalog(topic.catalog().get().before(next));
+        }
+        return old.equals(next)
                 ? Commands.unchanged(state)
                 : Commands.changed(state.withTopic(SegmentCommands.replaced(topic, next)));
     }

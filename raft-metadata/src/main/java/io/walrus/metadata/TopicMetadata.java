@@ -39,6 +39,7 @@ import java.util.stream.Stream;
  * @param creator the user whose {@linkplain WithinShare share} the partition counts towards, or
  *     empty
  * @param cursorCreators the creator of each named cursor that counts towards a share
+ * @param catalog how much the catalog in the object store lists; see {@link CatalogCheckpoint#of}
  */
 public record TopicMetadata(
         String name,
@@ -58,7 +59,8 @@ public record TopicMetadata(
         Optional<TransactionCheckpoint> transactions,
         long removedHoles,
         String creator,
-        SortedMap<String, String> cursorCreators) {
+        SortedMap<String, String> cursorCreators,
+        Optional<CatalogCheckpoint> catalog) {
 
     /** The maximum number of removed segments whose entry counts are remembered. */
     static final int REMOVED_MAX = 100;
@@ -73,6 +75,7 @@ public record TopicMetadata(
         Objects.requireNonNull(compaction, "compaction");
         Objects.requireNonNull(transactions, "transactions");
         Objects.requireNonNull(creator, "creator");
+        Objects.requireNonNull(catalog, "catalog");
         cursorCreators =
                 cursorCreators.isEmpty()
                         ? Collections.emptySortedMap()
@@ -87,6 +90,48 @@ public record TopicMetadata(
         if (segments.isEmpty()) {
             throw new IllegalArgumentException("a topic must have at least one segment: " + name);
         }
+    }
+
+    /** Creates a topic that has no catalog. */
+    public TopicMetadata(
+            String name,
+            long id,
+            List<SegmentMetadata> segments,
+            CursorPosition cursor,
+            SortedMap<String, CursorPosition> namedCursors,
+            ReadRule reads,
+            int replicas,
+            Optional<RetentionRule> retention,
+            List<Long> removedCounts,
+            int partitions,
+            SortedMap<String, String> settings,
+            Optional<TrimPoint> trim,
+            Optional<ProducerCheckpoint> producers,
+            Optional<CompactionState> compaction,
+            Optional<TransactionCheckpoint> transactions,
+            long removedHoles,
+            String creator,
+            SortedMap<String, String> cursorCreators) {
+        this(
+                name,
+                id,
+                segments,
+                cursor,
+                namedCursors,
+                reads,
+                replicas,
+                retention,
+                removedCounts,
+                partitions,
+                settings,
+                trim,
+                producers,
+                compaction,
+                transactions,
+                removedHoles,
+                creator,
+                cursorCreators,
+                Optional.empty());
     }
 
     /** Creates a topic that counts towards no user's share. */
@@ -301,6 +346,10 @@ public record TopicMetadata(
 
     TopicMetadata withTrim(TrimPoint next) {
         return edited(draft -> draft.trim = Optional.of(next));
+    }
+
+    TopicMetadata withCatalog(CatalogCheckpoint next) {
+        return edited(draft -> draft.catalog = Optional.of(next));
     }
 
     TopicMetadata withProducers(ProducerCheckpoint next) {
@@ -735,6 +784,7 @@ public record TopicMetadata(
         long removedHoles = TopicMetadata.this.removedHoles;
         String creator = TopicMetadata.this.creator;
         SortedMap<String, String> cursorCreators = TopicMetadata.this.cursorCreators;
+        Optional<CatalogCheckpoint> catalog = TopicMetadata.this.catalog;
 
         TopicMetadata build() {
             return new TopicMetadata(
@@ -755,7 +805,8 @@ public record TopicMetadata(
                     transactions,
                     removedHoles,
                     creator,
-                    cursorCreators);
+                    cursorCreators,
+                    catalog);
         }
     }
 }

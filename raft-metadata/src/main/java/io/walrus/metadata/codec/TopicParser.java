@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.walrus.metadata.CatalogCheckpoint;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.CursorPosition;
@@ -78,6 +79,7 @@ final class TopicParser {
         long removedHoles = 0;
         String creator = "";
         SortedMap<String, String> cursorCreators = Collections.emptySortedMap();
+        Optional<CatalogCheckpoint> catalog = Optional.empty();
         expect(JsonToken.START_OBJECT);
         while (nextField()) {
             switch (parser.currentName()) {
@@ -99,6 +101,7 @@ final class TopicParser {
                 case "removedHoles" -> removedHoles = parser.getLongValue();
                 case "creator" -> creator = text();
                 case "cursorCreators" -> cursorCreators = map(this::text);
+                case "catalog" -> catalog = optional(CatalogCheckpoint.class);
                 default -> throw unknownField();
             }
         }
@@ -120,7 +123,8 @@ final class TopicParser {
                 transactions,
                 removedHoles,
                 creator,
-                cursorCreators);
+                cursorCreators,
+                catalog);
     }
 
     @SuppressWarnings("NullableOptional") // Null is a missing field, and empty is a JSON null.

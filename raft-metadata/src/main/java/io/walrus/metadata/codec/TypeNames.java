@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies.KebabCaseStrategy;
 import com.fasterxml.jackson.databind.jsontype.NamedType;
 import io.walrus.metadata.AccessPolicy;
+import io.walrus.metadata.CatalogCheckpoint;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.KafkaAddress;
@@ -100,7 +101,8 @@ final class TypeNames {
                     Optional<TransactionCheckpoint> transactions,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) long removedHoles,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) String creator,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<String, String> cursorCreators) {}
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<String, String> cursorCreators,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CatalogCheckpoint> catalog) {}
 
     /** A store without claims is written as level 10 wrote it. */
     record OfTiering(
