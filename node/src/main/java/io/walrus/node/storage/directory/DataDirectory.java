@@ -94,7 +94,9 @@ public final class DataDirectory {
             stampLog(
                     new StoreStamp(
                             own.clusterId(), own.nodeId(), own.storeId(), own.boots().current()));
-        } else if (member.isEmpty() && cluster.isEmpty()) {
+            return cluster;
+        }
+        if (member.isEmpty() && cluster.isEmpty()) {
             Files.deleteIfExists(logStampFile());
         }
         syncLogStamp();
