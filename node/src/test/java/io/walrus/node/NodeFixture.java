@@ -5,6 +5,9 @@ import io.vertx.core.Vertx;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.NodeMemory;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -103,5 +106,13 @@ public final class NodeFixture implements AutoCloseable {
 
     public static NodeMemory memoryOf(WalrusNode node) {
         return node.memory();
+    }
+
+    /** Returns a page from a node's HTTP port. */
+    public static String httpGet(WalrusNode node, String path) throws IOException {
+        try (var in =
+                URI.create("http://127.0.0.1:" + node.httpPort() + path).toURL().openStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
     }
 }

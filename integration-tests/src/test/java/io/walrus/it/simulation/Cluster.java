@@ -88,6 +88,10 @@ final class Cluster {
         return machines.get(id - 1);
     }
 
+    Machine leaderOf(String topic) {
+        return machine(consensus.state().topic(topic).orElseThrow().lastSegment().leaderNode());
+    }
+
     Machine anyMachine() {
         return time.oneOf(machines);
     }

@@ -25,6 +25,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -324,7 +325,7 @@ final class RebalancingSimulationTest {
                     time.runFor(3_000);
                     clients.insist(new Command.Register(Script.TOPIC));
                     var group = new ShareConsumers(clients);
-                    clients.await(group.join(() -> ShareConsumers.ACCEPT).poll());
+                    clients.await(group.join(() -> AcknowledgeType.ACCEPT).poll());
                     int leader = group.leader();
 
                     cluster.machine(3).start();

@@ -91,13 +91,13 @@ final class ScriptedWriteFaultsTest {
                     var take = new GroupCommand.Take(TOPIC, GROUP, 1, 1 << 16, 60_000, 0);
                     assertThat(script.clients.insist(take)).isInstanceOf(Reply.Entries.class);
                     String state = new GroupTopic(topic(script, TOPIC).id(), GROUP).name();
-                    Machine sick = leaderOf(script, state);
+                    Machine sick = script.cluster.leaderOf(state);
 
                     inject(script, sick, fault);
                     time.runFor(HANDOVER_MILLIS);
 
-                    assertThat(leaderOf(script, state)).isNotEqualTo(sick);
-                    assertThat(send(script, leaderOf(script, state), take))
+                    assertThat(script.cluster.leaderOf(state)).isNotEqualTo(sick);
+                    assertThat(send(script, script.cluster.leaderOf(state), take))
                             .isInstanceOf(Reply.Entries.class);
                 });
     }
@@ -447,10 +447,6 @@ final class ScriptedWriteFaultsTest {
 
     private static TopicMetadata topic(Script script, String name) {
         return state(script).topic(name).orElseThrow();
-    }
-
-    private static Machine leaderOf(Script script, String topic) {
-        return script.cluster.machine(topic(script, topic).lastSegment().leaderNode());
     }
 
     private static Node nodeOf(Machine machine) {

@@ -1,6 +1,9 @@
 package io.walrus.it.simulation;
 
 import static io.walrus.it.simulation.Script.TOPIC;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.ACCEPT;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.REJECT;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.RENEW;
 
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -15,6 +18,7 @@ import java.util.TreeSet;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.RetriableException;
@@ -40,10 +44,6 @@ import org.apache.kafka.common.utils.Utils;
 /** The consumers of one share group, which read one partition, and what they have seen of it. */
 final class ShareConsumers {
     static final String GROUP = "mailers";
-    static final byte ACCEPT = 1;
-    static final byte RELEASE = 2;
-    static final byte REJECT = 3;
-    private static final byte RENEW = 4;
 
     /** The values of all deliveries, in the order of their arrival. */
     final List<String> delivered = new ArrayList<>();
@@ -77,7 +77,7 @@ final class ShareConsumers {
     }
 
     /** Joins the group, which creates its queue. */
-    Consumer join(Supplier<Byte> decide) {
+    Consumer join(Supplier<AcknowledgeType> decide) {
         var consumer = new Consumer("member-" + consumers.size(), decide);
         consumers.add(consumer);
         for (int attempt = 0;
@@ -113,17 +113,7 @@ final class ShareConsumers {
     }
 
     int leader() {
-        return leaderOf(TOPIC);
-    }
-
-    int leaderOf(String topic) {
-        return clients.cluster
-                .consensus
-                .state()
-                .topic(topic)
-                .orElseThrow()
-                .lastSegment()
-                .leaderNode();
+        return clients.cluster.leaderOf(TOPIC).id;
     }
 
     /**
@@ -131,14 +121,14 @@ final class ShareConsumers {
      */
     final class Consumer {
         private final String id;
-        private final Supplier<Byte> decide;
+        private final Supplier<AcknowledgeType> decide;
         private final SortedMap<Long, String> held = new TreeMap<>();
         private KafkaLink link = ports.connect(leader()).as(KafkaLink.JAVA);
         IntSupplier recordsMax = () -> time.between(1, 5);
         private int memberEpoch;
         private int sessionEpoch;
 
-        private Consumer(String id, Supplier<Byte> decide) {
+        private Consumer(String id, Supplier<AcknowledgeType> decide) {
             this.id = id;
             this.decide = decide;
         }
@@ -198,7 +188,7 @@ final class ShareConsumers {
             if (!link.isOpen() || link.nodeId != leader()) {
                 crash();
             }
-            Map<Long, Byte> decisions = decideOnHeld();
+            Map<Long, AcknowledgeType> decisions = decideOnHeld();
             return decisions.isEmpty() || time.chance(0.7)
                     ? fetch(decisions)
                     : acknowledge(decisions);
@@ -211,7 +201,7 @@ final class ShareConsumers {
 
         /** Keeps its records for another lock duration. */
         Future<?> renew() {
-            var decisions = new TreeMap<Long, Byte>();
+            var decisions = new TreeMap<Long, AcknowledgeType>();
             held.keySet().forEach(offset -> decisions.put(offset, RENEW));
             return acknowledge(decisions);
         }
@@ -221,11 +211,11 @@ final class ShareConsumers {
             return memberEpoch != 0;
         }
 
-        private Map<Long, Byte> decideOnHeld() {
-            var decisions = new TreeMap<Long, Byte>();
+        private Map<Long, AcknowledgeType> decideOnHeld() {
+            var decisions = new TreeMap<Long, AcknowledgeType>();
             held.forEach(
                     (offset, value) -> {
-                        byte type = decide.get();
+                        AcknowledgeType type = decide.get();
                         decisions.put(offset, type);
                         if (type == ACCEPT) {
                             accepted.add(value);
@@ -240,7 +230,7 @@ final class ShareConsumers {
             return fetch(Map.of());
         }
 
-        private Future<?> fetch(Map<Long, Byte> decisions) {
+        private Future<?> fetch(Map<Long, AcknowledgeType> decisions) {
             var partition = new FetchPartition();
             decisions.forEach(
                     (offset, type) ->
@@ -250,7 +240,7 @@ final class ShareConsumers {
                                             new ShareFetchRequestData.AcknowledgementBatch()
                                                     .setFirstOffset(offset)
                                                     .setLastOffset(offset)
-                                                    .setAcknowledgeTypes(List.of(type))));
+                                                    .setAcknowledgeTypes(List.of(type.id))));
             var topic = new FetchTopic().setTopicId(topicId);
             topic.partitions().add(partition);
             var request =
@@ -291,7 +281,7 @@ final class ShareConsumers {
                                                     this::crash));
         }
 
-        private Future<?> acknowledge(Map<Long, Byte> decisions) {
+        private Future<?> acknowledge(Map<Long, AcknowledgeType> decisions) {
             var partition = new AcknowledgePartition();
             decisions.forEach(
                     (offset, type) ->
@@ -301,7 +291,7 @@ final class ShareConsumers {
                                             new ShareAcknowledgeRequestData.AcknowledgementBatch()
                                                     .setFirstOffset(offset)
                                                     .setLastOffset(offset)
-                                                    .setAcknowledgeTypes(List.of(type))));
+                                                    .setAcknowledgeTypes(List.of(type.id))));
             var topic = new AcknowledgeTopic().setTopicId(topicId);
             topic.partitions().add(partition);
             var request =
@@ -328,7 +318,7 @@ final class ShareConsumers {
                                                     this::crash));
         }
 
-        private void confirm(Map<Long, Byte> decisions, short errorCode) {
+        private void confirm(Map<Long, AcknowledgeType> decisions, short errorCode) {
             decisions.forEach(
                     (offset, type) -> {
                         if (errorCode == 0 && (type == ACCEPT || type == REJECT)) {

@@ -1,10 +1,10 @@
 package io.walrus.it.simulation;
 
 import static io.walrus.it.simulation.Script.TOPIC;
-import static io.walrus.it.simulation.ShareConsumers.ACCEPT;
 import static io.walrus.it.simulation.ShareConsumers.GROUP;
-import static io.walrus.it.simulation.ShareConsumers.REJECT;
-import static io.walrus.it.simulation.ShareConsumers.RELEASE;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.ACCEPT;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.REJECT;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.RELEASE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
@@ -60,7 +60,7 @@ final class ShareSimulationTest {
 
                         clients.insist(new Command.Put(OTHER, Buffer.buffer("news")));
                         clients.insist(new Command.Roll(OTHER));
-                        otherLeaders.add(group.leaderOf(OTHER));
+                        otherLeaders.add(script.cluster.leaderOf(OTHER).id);
                     }
                     assertThat(otherLeaders).hasSizeGreaterThan(1);
                     finish(clients, consumer::poll);

@@ -74,8 +74,7 @@ final class TransactionScript {
     }
 
     Machine leaderOf(String topic) {
-        return cluster.machine(
-                cluster.consensus.state().topic(topic).orElseThrow().lastSegment().leaderNode());
+        return cluster.leaderOf(topic);
     }
 
     void appendToBoth(String value) {

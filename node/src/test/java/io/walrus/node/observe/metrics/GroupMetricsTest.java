@@ -1,5 +1,6 @@
 package io.walrus.node.observe.metrics;
 
+import static io.walrus.node.NodeFixture.httpGet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,8 +11,6 @@ import io.walrus.client.TopicGroup;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.RawClient;
 import java.io.IOException;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +54,7 @@ class GroupMetricsTest {
                             0);
             await().untilAsserted(() -> assertThat(report(node)).containsAllEntriesOf(counts));
             int beforeMillis = (int) report(node).get("oldestMillis");
-            String page = get(node, "/metrics");
+            String page = httpGet(node.node(), "/metrics");
             int afterMillis = (int) report(node).get("oldestMillis");
             assertThat(List.of("dead_letters", "redelivered", "overdue", "taken", "waiting"))
                     .map(name -> gauge(page, name))
@@ -72,7 +71,7 @@ class GroupMetricsTest {
     }
 
     private static Map<String, Object> report(NodeFixture node) throws IOException {
-        var row = new JsonArray(get(node, "/api/v1/groups")).getJsonObject(0).getMap();
+        var row = new JsonArray(httpGet(node.node(), "/api/v1/groups")).getJsonObject(0).getMap();
         assertThat(String.join(" ", row.keySet()))
                 .isEqualTo(
                         "topic group waiting blocked delayed taken overdue redelivered deadLetters missed oldestMillis segment offset maxDeliveries deadLetterTopic byKey lastTakeMillis lastAckMillis");
@@ -87,14 +86,5 @@ class GroupMetricsTest {
                         .orElseThrow();
         assertThat(line).contains("group=\"g\"", "topic=\"t\"");
         return Double.parseDouble(line.substring(line.lastIndexOf(' ')));
-    }
-
-    private static String get(NodeFixture node, String path) throws IOException {
-        try (var in =
-                URI.create("http://127.0.0.1:" + node.node().httpPort() + path)
-                        .toURL()
-                        .openStream()) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
     }
 }

@@ -1,13 +1,12 @@
 package io.walrus.node.operation.backup;
 
+import static io.walrus.node.NodeFixture.httpGet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.node.adapter.kafka.KafkaCluster;
 import java.io.IOException;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -48,7 +47,7 @@ final class ShareGroupBackupTest {
 
             await().untilAsserted(
                             () ->
-                                    assertThat(get(source, "/metrics"))
+                                    assertThat(httpGet(source.node(1), "/metrics"))
                                             .containsPattern(
                                                     "walrus_group_dead_letters.*group=\"workers\".* 1\\b")
                                             .containsPattern(
@@ -58,8 +57,8 @@ final class ShareGroupBackupTest {
                             "WAITING TAKEN OVERDUE REDELIVERED DEAD", "jobs workers 2 0 0 0 1");
             assertThat(
                             new JsonObject(
-                                            get(
-                                                    source,
+                                            httpGet(
+                                                    source.node(1),
                                                     "/api/v1/cluster/group?topic=jobs&group=workers"))
                                     .getJsonObject("summary")
                                     .getMap())
@@ -120,14 +119,5 @@ final class ShareGroupBackupTest {
         return await().atMost(Duration.ofMinutes(1))
                 .pollInSameThread()
                 .until(() -> consumer.poll(Duration.ofMillis(20)), polled -> !polled.isEmpty());
-    }
-
-    private static String get(BackupCluster cluster, String path) throws IOException {
-        try (var in =
-                URI.create("http://127.0.0.1:" + cluster.node(1).httpPort() + path)
-                        .toURL()
-                        .openStream()) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
     }
 }

@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.internals.ShareAcquireMode;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -22,9 +24,6 @@ import org.apache.kafka.common.requests.ShareFetchResponse;
 /** A share session with all partitions of a topic. It acknowledges in partition 0. */
 final class RawShareSession {
     static final String GROUP = "workers";
-    static final int ACCEPT = 1;
-    static final int RELEASE = 2;
-    static final int RENEW = 4;
 
     final RawKafkaClient client;
     String group = GROUP;
@@ -73,9 +72,13 @@ final class RawShareSession {
         return partitionsOf(client.call(request(recordsMax), 2, ShareFetchResponseData.class));
     }
 
-    Errors acknowledge(long first, long last, int... types) throws IOException {
+    Errors acknowledge(long first, long last, AcknowledgeType... types) throws IOException {
+        return acknowledge(batch(first, last, types));
+    }
+
+    Errors acknowledge(AcknowledgementBatch batch) throws IOException {
         ShareFetchResponseData reply =
-                client.call(request(0, batch(first, last, types)), 2, ShareFetchResponseData.class);
+                client.call(request(0, batch), 2, ShareFetchResponseData.class);
         return Errors.forCode(partitionsOf(reply).get(0).acknowledgeErrorCode());
     }
 
@@ -83,7 +86,12 @@ final class RawShareSession {
         return Errors.forCode(client.call(request, 2, ShareFetchResponseData.class).errorCode());
     }
 
-    static AcknowledgementBatch batch(long first, long last, int... types) {
+    static AcknowledgementBatch batch(long first, long last, AcknowledgeType... types) {
+        return rawBatch(first, last, Stream.of(types).mapToInt(type -> type.id).toArray());
+    }
+
+    /** Takes any numbers, including 0 for a gap and invalid ones. */
+    static AcknowledgementBatch rawBatch(long first, long last, int... types) {
         return new AcknowledgementBatch()
                 .setFirstOffset(first)
                 .setLastOffset(last)

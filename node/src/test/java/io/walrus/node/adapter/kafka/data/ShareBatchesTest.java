@@ -1,8 +1,8 @@
 package io.walrus.node.adapter.kafka.data;
 
-import static io.walrus.node.adapter.kafka.data.RawShareSession.ACCEPT;
 import static io.walrus.node.adapter.kafka.data.RawShareSession.GROUP;
-import static io.walrus.node.adapter.kafka.data.RawShareSession.RELEASE;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.ACCEPT;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.RELEASE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 

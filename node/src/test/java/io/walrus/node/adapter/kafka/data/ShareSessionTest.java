@@ -12,6 +12,7 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Shares;
 import io.walrus.protocol.Receipt;
 import java.util.List;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
@@ -82,6 +83,6 @@ final class ShareSessionTest {
     }
 
     private static Range accepting(long first, long last) {
-        return new Range(first, last, List.of((byte) RawShareSession.ACCEPT));
+        return new Range(first, last, List.of(AcknowledgeType.ACCEPT.id));
     }
 }

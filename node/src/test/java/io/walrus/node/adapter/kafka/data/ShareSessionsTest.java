@@ -1,12 +1,13 @@
 package io.walrus.node.adapter.kafka.data;
 
-import static io.walrus.node.adapter.kafka.data.RawShareSession.ACCEPT;
 import static io.walrus.node.adapter.kafka.data.RawShareSession.GROUP;
-import static io.walrus.node.adapter.kafka.data.RawShareSession.RELEASE;
-import static io.walrus.node.adapter.kafka.data.RawShareSession.RENEW;
 import static io.walrus.node.adapter.kafka.data.RawShareSession.batch;
 import static io.walrus.node.adapter.kafka.data.RawShareSession.offsetsIn;
 import static io.walrus.node.adapter.kafka.data.RawShareSession.partitionsOf;
+import static io.walrus.node.adapter.kafka.data.RawShareSession.rawBatch;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.ACCEPT;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.RELEASE;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.RENEW;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -69,7 +70,7 @@ final class ShareSessionsTest {
         session.fetch(3);
 
         int[] parsed = Stream.of(types.split(" ")).mapToInt(Integer::parseInt).toArray();
-        assertThat(session.acknowledge(first, last, parsed)).isEqualTo(error);
+        assertThat(session.acknowledge(rawBatch(first, last, parsed))).isEqualTo(error);
 
         assertThat(queue.report().taken()).isEqualTo(3);
         assertThat(session.acknowledge(0, 2, ACCEPT)).isEqualTo(Errors.NONE);
@@ -100,7 +101,7 @@ final class ShareSessionsTest {
         var session = open("a");
         session.fetch(3);
         session.acknowledge(2, 2, RELEASE);
-        session.acknowledge(0, 0, 0);
+        session.acknowledge(rawBatch(0, 0, 0));
 
         PartitionData again = session.fetch(3).get(0);
 
