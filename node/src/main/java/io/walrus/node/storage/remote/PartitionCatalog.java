@@ -14,6 +14,7 @@ import io.walrus.metadata.TopicName;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.TrimPoint;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -92,6 +93,43 @@ public record PartitionCatalog(
         /** Returns whether the segment has entries that were not uploaded, or were given up. */
         public boolean isGap() {
             return copy.isEmpty() && size.entries() > 0;
+        }
+
+        /**
+         * Returns a row for each piece of this folded one. Each includes the empty segments after
+         * it.
+         */
+        public List<Row> unfolded(Manifest manifest) {
+            List<Manifest.Piece> pieces = manifest.pieces();
+            var rows = new ArrayList<Row>();
+            for (int at = 0; at < pieces.size(); at++) {
+                int end = at + 1 < pieces.size() ? pieces.get(at + 1).number() : Integer.MAX_VALUE;
+                rows.add(ofPiece(pieces.get(at), end));
+            }
+            return rows;
+        }
+
+        private Row ofPiece(Manifest.Piece piece, int endNumber) {
+            Compacted folded = compacted.orElseThrow();
+            List<Compacted.Part> parts =
+                    folded.parts().stream()
+                            .filter(
+                                    part ->
+                                            piece.number() <= part.number()
+                                                    && part.number() < endNumber)
+                            .map(
+                                    part ->
+                                            new Compacted.Part(
+                                                    part.number(), part.start() - piece.start()))
+                            .toList();
+            long records = piece.copy().records();
+            return new Row(
+                    piece.number(),
+                    baseOffset + piece.start(),
+                    epoch,
+                    piece.size(),
+                    Optional.of(new Compacted(folded.generation(), records, records, parts, true)),
+                    Optional.of(piece.copy()));
         }
     }
 
