@@ -92,6 +92,7 @@ final class Uploader extends JobRunner {
     }
 
     private List<StoredSegment> pendingIn(ClusterMetadata view, String partition) {
+        // Other topics are skipped without a look at their segments.
         TopicMetadata topic = view.topic(partition).filter(TopicMetadata::isTiered).orElse(null);
         return topic == null
                 ? List.of()
@@ -102,12 +103,21 @@ final class Uploader extends JobRunner {
                         .toList();
     }
 
+    /** Returns whether a segment needs an upload that any of its holders may begin. */
+    private static boolean awaitsUpload(TopicMetadata topic, SegmentMetadata row) {
+        return !row.isUploaded()
+                && row.endOffset().isPresent()
+                && !row.isSealedEmpty()
+                && topic.isTiered()
+                && topic.isStable(row.number());
+    }
+
+    private boolean isHeldHere(SegmentMetadata row) {
+        return row.isAt(node.self().nodeId(), node.self().storeId());
+    }
+
     private boolean isPending(TopicMetadata topic, SegmentMetadata row) {
-        if (row.isUploaded()
-                || row.endOffset().isEmpty()
-                || row.isSealedEmpty()
-                || !topic.isStable(row.number())
-                || !row.isAt(node.self().nodeId(), node.self().storeId())) {
+        if (!awaitsUpload(topic, row) || !isHeldHere(row)) {
             return false;
         }
         StoredSegment segment = StoredSegment.of(topic, row.number());
@@ -270,10 +280,8 @@ final class Uploader extends JobRunner {
     private boolean waitsElsewhere(ClusterMetadata view, StoredSegment segment) {
         SegmentMetadata row = segment.knownIn(view).orElse(null);
         return row != null
-                && segment.topic().knownIn(view).filter(TopicMetadata::isTiered).isPresent()
-                && !row.isUploaded()
-                && !row.isSealedEmpty()
-                && !row.isAt(node.self().nodeId(), node.self().storeId())
+                && awaitsUpload(segment.topic().knownIn(view).orElseThrow(), row)
+                && !isHeldHere(row)
                 && !row.liveHolders(view, node.liveNodes().get()).isEmpty();
     }
 }
