@@ -82,7 +82,7 @@ final class ModuleMap {
             node.security.tls       :
             node.security.access    : internal metadata node.options node.security.tls node.task node.task.logging protocol
             node.security           : metadata.raft.storage node node.options node.security.access node.security.tls node.task
-            node.storage.directory  : metadata metadata.codec metadata.raft metadata.raft.storage wal.format
+            node.storage.directory  : metadata metadata.codec metadata.raft metadata.raft.storage node.storage.remote wal.format
             node.storage.format     : internal metadata metadata.lease node.task protocol wal
             node.storage.remote     : internal.store metadata metadata.codec node.task
             node.storage.engine     : internal metadata metadata.lease node.storage.format node.task protocol wal

@@ -21,7 +21,7 @@ final class StoreClaimCommand extends ServerCommand implements Runnable {
     @Option(
             names = "--adopt-objects",
             description =
-                    "Take over the earlier objects, and delete them when they expire. Use this only if the other cluster no longer exists, or has already run this command without the option.")
+                    "Take over the earlier objects, and delete them when they expire. Use this only if the other cluster no longer exists, or has already run this command without the option. A cluster that replaces a lost one takes over only the objects that the lost one owned.")
     private boolean adopts;
 
     @Mixin private Confirmation confirmation;
@@ -39,7 +39,7 @@ final class StoreClaimCommand extends ServerCommand implements Runnable {
         root().note(
                         "The cluster has a new name in the object store, and "
                                 + (adopts
-                                        ? "has adopted its earlier objects."
+                                        ? "has adopted its earlier objects. If it replaces a lost cluster, it will not delete objects that the lost one only read."
                                         : "will not delete its earlier objects."));
     }
 }

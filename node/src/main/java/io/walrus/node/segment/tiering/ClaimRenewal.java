@@ -9,10 +9,14 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.remote.ClaimListing;
 import io.walrus.node.storage.remote.ClaimObjects;
+import io.walrus.node.storage.remote.Ownership;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.FailingWork;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.Scheduler;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -90,6 +94,16 @@ final class ClaimRenewal {
                                         .thenCompose(done -> objects.delete(listing.adoptions())));
     }
 
+    /** Returns whether the cluster shows signs of having started from the disks of another. */
+    CompletionStage<Boolean> mayBeCopy() {
+        return objects()
+                .list()
+                .thenCompose(
+                        listing -> Refusals.caughtUp(metadata).thenApply(current -> listing.keys()))
+                .thenApply(keys -> Optional.of(new ClaimListing(tiering(), keys)))
+                .thenApply(listing -> Ownership.of(metadata.view(), listing) != Ownership.SOLE);
+    }
+
     private void report(@Nullable Throwable failure) {
         if (failure == null) {
             remote.failingWork().succeeded(WORK);
@@ -137,8 +151,19 @@ final class ClaimRenewal {
         }
         // Deleting first limits the number of claims even if the store refuses deletions.
         return isDue()
-                ? objects().delete(listing.superseded()).thenCompose(deleted -> renew(listing))
+                ? objects().delete(obsoleteIn(listing)).thenCompose(deleted -> renew(listing))
                 : DONE;
+    }
+
+    /**
+     * While a member of 0.5.0 could act on an excess adoption, the other cluster must hear of it.
+     */
+    private List<String> obsoleteIn(ClaimListing listing) {
+        var keys = new ArrayList<>(listing.superseded());
+        if (metadata.view().featureLevel() >= FeatureLevel.RESILIENCE) {
+            keys.addAll(listing.excessAdoptions());
+        }
+        return keys;
     }
 
     private CompletionStage<Void> renew(ClaimListing listing) {

@@ -121,8 +121,12 @@ public final class GarbageDeletion extends JobRunner {
 
     private boolean isDeletable(Tiering tiering, String key) {
         return tiering.garbage().containsKey(key)
-                && tiering.owns(key)
-                && tiering.owns(foreignPieces.getOrDefault(key, key));
+                && owns(key)
+                && owns(foreignPieces.getOrDefault(key, key));
+    }
+
+    private boolean owns(String key) {
+        return node.store().remote().owns(node.tiering(), key);
     }
 
     private boolean isUnopposed(String key) {
@@ -180,17 +184,15 @@ public final class GarbageDeletion extends JobRunner {
 
     private boolean stillNeedsDeletion(String key) {
         Tiering tiering = node.tiering();
-        return isWanted(ALL) && tiering.garbage().containsKey(key) && tiering.owns(key);
+        return isWanted(ALL) && tiering.garbage().containsKey(key) && owns(key);
     }
 
     /** The manifest goes last, so that a retry need not search for its pieces. */
     private CompletionStage<Void> deleteWithPieces(
             String key, List<String> pieces, List<String> deleted) {
-        Tiering tiering = node.tiering();
         CompletionStage<Void> owned =
-                Stages.inOrder(pieces.stream().filter(tiering::owns).toList(), this::deleteObject);
-        Optional<String> foreign =
-                pieces.stream().filter(piece -> !tiering.owns(piece)).findFirst();
+                Stages.inOrder(pieces.stream().filter(this::owns).toList(), this::deleteObject);
+        Optional<String> foreign = pieces.stream().filter(piece -> !owns(piece)).findFirst();
         return foreign.isPresent()
                 ? owned.thenRun(() -> foreignPieces.put(key, foreign.get()))
                 : owned.thenCompose(done -> deleteObject(key)).thenRun(() -> deleted.add(key));

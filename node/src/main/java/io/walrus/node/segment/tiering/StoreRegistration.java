@@ -9,6 +9,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.remote.OwnerNames;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.FailureLog;
@@ -87,19 +88,30 @@ public final class StoreRegistration implements MaintainedPart {
                     ErrorCode.BAD_REQUEST,
                     "the cluster has no object store, so there is nothing to claim");
         }
-        var change =
-                new TieringCommand.ChangeOwner(
-                        tiering.owner(), remote.randomName() + suffixOf(nodeId), adopts);
-        CompletionStage<?> prepared =
-                adopts || view.featureLevel() < change.featureLevel()
-                        ? remote.probe()
-                        : claims.withdraw();
-        return prepared.exceptionallyCompose(StoreRegistration::refuseWithoutStore)
+        return prepareName(view, adopts)
+                .exceptionallyCompose(StoreRegistration::refuseWithoutStore)
+                .thenApply(name -> new TieringCommand.ChangeOwner(tiering.owner(), name, adopts))
                 .thenCompose(
-                        done ->
+                        change ->
                                 Refusals.appliedNewFeature(
                                         metadata.propose(change),
                                         "it is safe to run 'walrus store claim' again"));
+    }
+
+    /** A cluster may take back the objects that it has left to another, but its copy may not. */
+    private CompletionStage<String> prepareName(ClusterMetadata view, boolean adopts) {
+        String random = remote.randomName();
+        String name = OwnerNames.of(random, nodeId);
+        Tiering tiering = view.tiering().orElseThrow();
+        if (adopts && !tiering.hasAdopted() && !tiering.formerOwners().isEmpty()) {
+            return claims.mayBeCopy()
+                    .thenApply(isCopy -> isCopy ? OwnerNames.ofReplacement(random, nodeId) : name);
+        }
+        CompletionStage<?> prepared =
+                adopts || view.featureLevel() < FeatureLevel.OWNERSHIP
+                        ? remote.probe()
+                        : claims.withdraw();
+        return prepared.thenApply(done -> name);
     }
 
     private static <T> CompletionStage<T> refuseWithoutStore(Throwable failure) {
@@ -148,7 +160,7 @@ public final class StoreRegistration implements MaintainedPart {
         }
         if (mayRecord(view)) {
             String location = remote.configured().orElseThrow();
-            String owner = remote.randomName() + suffixOf(nodeId);
+            String owner = OwnerNames.of(remote.randomName(), nodeId);
             return remote.reach(location, owner)
                     .thenCompose(reached -> currentView())
                     .thenCompose(current -> record(current, location, owner));
@@ -199,7 +211,7 @@ public final class StoreRegistration implements MaintainedPart {
         Set<Integer> members = view.nodes().keySet();
         return nodeId
                 == members.stream()
-                        .filter(id -> owner.endsWith(suffixOf(id)))
+                        .filter(id -> OwnerNames.namesNode(owner, id))
                         .findFirst()
                         .or(() -> members.stream().min(Integer::compare))
                         .orElse(nodeId);
@@ -262,9 +274,5 @@ public final class StoreRegistration implements MaintainedPart {
                         ? "none"
                         : String.join(", ", topics.stream().limit(LOGGED_TOPICS_MAX).toList()),
                 topics.size() > LOGGED_TOPICS_MAX ? " and more; see 'walrus topic list'" : "");
-    }
-
-    private static String suffixOf(int nodeId) {
-        return "-n" + nodeId;
     }
 }

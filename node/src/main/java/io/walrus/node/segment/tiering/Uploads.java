@@ -171,7 +171,9 @@ public final class Uploads extends JobRunner {
                         .filter(
                                 one ->
                                         one.getValue() == Tiering.Garbage.ABANDONED
-                                                && tiering.owns(one.getKey()))
+                                                && node.store()
+                                                        .remote()
+                                                        .owns(tiering, one.getKey()))
                         .count();
         if (abandoned >= (long) ABANDONED_MAX * node.view().nodes().size()) {
             throw new IllegalStateException(

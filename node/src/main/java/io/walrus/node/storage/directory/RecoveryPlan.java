@@ -10,6 +10,7 @@ import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.UseSegment;
+import io.walrus.node.storage.remote.OwnerNames;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -84,7 +85,11 @@ public record RecoveryPlan(
                 kept.getOrDefault(nodeId, new NodeMetadata(nodeId, "", "", 0, storeId, 0));
         Optional<Tiering> tiering =
                 last.tiering()
-                        .map(old -> old.inheritedBy(ownerAfter(old, newClusterId), adoptsObjects));
+                        .map(
+                                old ->
+                                        old.inheritedBy(
+                                                ownerAfter(last, nodeId, newClusterId),
+                                                adoptsObjects));
         ClusterMetadata alone =
                 withUnheldOffloaded(
                         withMembers(
@@ -100,11 +105,13 @@ public record RecoveryPlan(
     }
 
     /** The former cluster may still be running, so the two must not share an owner. */
-    private static String ownerAfter(Tiering old, String newClusterId) {
+    private static String ownerAfter(ClusterMetadata last, int nodeId, String newClusterId) {
+        Tiering old = last.tiering().orElseThrow();
         UUID hash =
                 UUID.nameUUIDFromBytes(
                         (old.owner() + "/" + newClusterId).getBytes(StandardCharsets.UTF_8));
-        return HexFormat.of().toHexDigits(hash.getLeastSignificantBits());
+        return OwnerNames.ofRecovery(
+                HexFormat.of().toHexDigits(hash.getLeastSignificantBits()), nodeId, last);
     }
 
     /** Offloads the uploaded segments that the survivor lacks. */

@@ -28,11 +28,27 @@ public record ClaimListing(Tiering tiering, List<String> keys) {
         return owner + "/claims/";
     }
 
-    /** Returns the prefixes of all owners whose objects the cluster may delete. */
+    /**
+     * Returns the prefixes of all owners whose objects the cluster may have adopted, and its own.
+     */
     static List<String> prefixesOf(Tiering tiering) {
-        return Stream.concat(Stream.of(tiering.owner()), adoptedBy(tiering))
+        Stream<String> former =
+                tiering.hasAdopted() ? tiering.formerOwners().stream() : Stream.empty();
+        return Stream.concat(Stream.of(tiering.owner()), former)
                 .map(ClaimListing::prefixOf)
                 .toList();
+    }
+
+    /** Returns the former names whose objects the cluster may delete. */
+    private List<String> adopted() {
+        return OwnerNames.adoptedBy(
+                tiering, (former, heir) -> keys.contains(noticeTo(former, heir)));
+    }
+
+    /** Returns whether the cluster may delete a key once it is garbage. */
+    boolean owns(String key) {
+        return tiering.isBelowOwner(key)
+                || adopted().stream().anyMatch(former -> key.startsWith(former + "/"));
     }
 
     /**
@@ -62,6 +78,7 @@ public record ClaimListing(Tiering tiering, List<String> keys) {
     public List<String> objections() {
         Stream<String> toHeirs =
                 keys.stream()
+                        .filter(this::owns)
                         .flatMap(ClaimListing::heirIn)
                         .filter(heir -> !isOwnName(heir))
                         .distinct()
@@ -75,7 +92,14 @@ public record ClaimListing(Tiering tiering, List<String> keys) {
 
     /** Returns the keys that say that this cluster has adopted objects. */
     public List<String> adoptions() {
-        return keys.stream().filter(key -> heirIn(key).anyMatch(this::isOwnName)).toList();
+        return keys.stream()
+                .filter(key -> heirIn(key).map(ClaimListing::prefixOf).anyMatch(this::owns))
+                .toList();
+    }
+
+    /** Returns the keys with which version 0.5.0 has adopted more than a lost cluster owned. */
+    public List<String> excessAdoptions() {
+        return adoptions().stream().filter(key -> !owns(key)).toList();
     }
 
     /** Returns the keys that the store still lacks, in the order in which to write them. */
@@ -84,12 +108,7 @@ public record ClaimListing(Tiering tiering, List<String> keys) {
         return latest == 0
                 ? List.of()
                 : Stream.concat(
-                                adoptedBy(tiering)
-                                        .map(
-                                                former ->
-                                                        prefixOf(former)
-                                                                + "heir-"
-                                                                + tiering.owner()),
+                                adopted().stream().map(former -> noticeTo(former, tiering.owner())),
                                 Stream.of(prefixOf(tiering.owner()) + nameOf(latest)))
                         .filter(key -> !keys.contains(key))
                         .toList();
@@ -139,7 +158,7 @@ public record ClaimListing(Tiering tiering, List<String> keys) {
         return prefixOf(owner) + "objection-" + from;
     }
 
-    private static Stream<String> adoptedBy(Tiering tiering) {
-        return tiering.hasAdopted() ? tiering.formerOwners().stream() : Stream.empty();
+    private static String noticeTo(String former, String heir) {
+        return prefixOf(former) + "heir-" + heir;
     }
 }

@@ -19,17 +19,17 @@ import java.util.function.Supplier;
 final class OwnedStore implements ObjectStore {
     private final ObjectStore store;
     private final Supplier<ClusterMetadata> view;
-    private final Supplier<Ownership> lastKnown;
+    private final RemoteStore remote;
 
-    OwnedStore(ObjectStore store, Supplier<ClusterMetadata> view, Supplier<Ownership> lastKnown) {
+    OwnedStore(ObjectStore store, Supplier<ClusterMetadata> view, RemoteStore remote) {
         this.store = store;
         this.view = view;
-        this.lastKnown = lastKnown;
+        this.remote = remote;
     }
 
     @Override
     public Upload create(String key) throws IOException {
-        require(lastKnown.get().mayWrite(), key);
+        require(remote.ownership().mayWrite(), key);
         return store.create(key);
     }
 
@@ -53,7 +53,7 @@ final class OwnedStore implements ObjectStore {
                 store.list(ClaimListing.prefixOf(owner)).stream().map(Item::key).toList();
         ClusterMetadata after = view.get();
         Tiering tiering = after.tiering().orElseThrow();
-        require(tiering.owner().equals(owner) && tiering.owns(key), key);
+        require(tiering.owner().equals(owner) && remote.owns(tiering, key), key);
         return Ownership.of(after, Optional.of(new ClaimListing(tiering, claims)));
     }
 

@@ -20,7 +20,7 @@ public enum Ownership {
     /** The store has a claim that this cluster has not made. */
     OUTDATED;
 
-    static Ownership of(ClusterMetadata view, Optional<ClaimListing> listed) {
+    public static Ownership of(ClusterMetadata view, Optional<ClaimListing> listed) {
         StoreClaims claims = view.tiering().map(Tiering::claims).orElse(StoreClaims.NONE);
         Optional<String> owner = view.tiering().map(Tiering::owner);
         Optional<ClaimListing> listing =

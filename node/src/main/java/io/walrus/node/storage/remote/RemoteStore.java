@@ -8,6 +8,7 @@ import io.walrus.node.storage.remote.StoreWatch.Access;
 import io.walrus.node.task.FailingWork;
 import java.io.IOException;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -141,6 +142,15 @@ public final class RemoteStore {
         return setup.map(one -> Ownership.of(one.view().get(), claims)).orElse(Ownership.SOLE);
     }
 
+    /**
+     * Returns whether the cluster may delete a key once it is garbage. Unlike {@link Tiering#owns},
+     * this limits an adoption to what a lost cluster owned.
+     */
+    public boolean owns(Tiering tiering, String key) {
+        return new ClaimListing(tiering, claims.map(ClaimListing::keys).orElse(List.of()))
+                .owns(key);
+    }
+
     /** Takes a listing that was not misjudged because of an outdated view. */
     public void saw(ClaimListing listing) {
         claims = Optional.of(listing);
@@ -155,7 +165,7 @@ public final class RemoteStore {
     }
 
     private ObjectStore owned() throws IOException {
-        return new OwnedStore(marked(tiering()), setup.orElseThrow().view(), this::ownership);
+        return new OwnedStore(marked(tiering()), setup.orElseThrow().view(), this);
     }
 
     /** Runs work on the claims themselves. It does not queue behind uploads. */

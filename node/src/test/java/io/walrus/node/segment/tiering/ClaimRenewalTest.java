@@ -14,6 +14,7 @@ import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.observe.health.LocalFaults;
 import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.storage.directory.RecoveryPlan;
 import io.walrus.node.storage.remote.ObjectKey;
 import io.walrus.node.storage.remote.Ownership;
 import io.walrus.node.storage.remote.RemoteStore;
@@ -127,6 +128,81 @@ final class ClaimRenewalTest {
         assertThat(original.canDelete()).isTrue();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void recoveredCopyAdoptsOnlyWhatTheCopyOwned(boolean adoptsAtOnce) {
+        Cluster staging = separatedCopy();
+        Cluster recovered = staging.recovered(adoptsAtOnce);
+        run(1, recovered);
+
+        recovered.claim(true);
+
+        assertAdoptsOnly(recovered, staging);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {ELSEWHERE, "third:1"})
+    void copyThatIsRestoredFromItsDisksAdoptsOnlyWhatItOwned(String address) {
+        Cluster staging = separatedCopy();
+        Cluster restored = staging.copyAt(address);
+        run(address.equals(ELSEWHERE) ? 40 : 0, staging);
+
+        restored.claim(true);
+
+        assertAdoptsOnly(restored, staging);
+    }
+
+    @Test
+    void recoveryInheritsNothingThatAnEarlierRecoveryOnlyRead() {
+        Cluster staging = original.recovered(false);
+        run(1, staging);
+
+        assertAdoptsOnly(staging.recovered(true), staging);
+    }
+
+    @Test
+    void recoveryThatIsRepeatedBeforeTheStartCanStillAdopt() {
+        Cluster recovered = original.recovered(false).recovered(true);
+        run(1, recovered);
+
+        assertThat(recovered.canDelete()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void recoveryInheritsWhatTheLostClusterHadAdopted(boolean isByOlderRelease) {
+        Cluster heir = separatedCopy();
+        heir.claim(true);
+        run(1, heir);
+
+        Cluster recovered =
+                isByOlderRelease ? heir.recoveredByOlderRelease() : heir.recovered(true);
+        run(1, recovered);
+
+        assertThat(recovered.canDelete()).isTrue();
+    }
+
+    @Test
+    void excessAdoptionOfAnOlderReleaseIsWithdrawn() throws IOException {
+        original.claim(true);
+        run(1, original);
+        Cluster staging = separatedCopy();
+        String rightful = "own/claims/heir-" + original.tiering().owner();
+        run(40, original);
+        Cluster recovered = staging.recoveredByOlderRelease();
+        String excess = "own/claims/heir-" + recovered.tiering().owner();
+        store.create(excess, new byte[1]);
+
+        run(40, recovered);
+        assertThat(recovered.canDelete()).isFalse();
+        assertThat(claims()).contains(excess);
+
+        recovered.metadata.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.RESILIENCE));
+        run(40, recovered);
+        assertThat(claims()).contains(rightful).doesNotContain(excess);
+        assertAdoptsOnly(recovered, staging);
+    }
+
     @Test
     void copyFromBeforeTheUpgradeStopsToo() {
         var copy = new Cluster(beforeUpgrade, HOME);
@@ -167,6 +243,22 @@ final class ClaimRenewalTest {
         assertThat(original.canDelete()).isTrue();
     }
 
+    private Cluster separatedCopy() {
+        Cluster copy = original.copyAt(ELSEWHERE);
+        copy.claim(false);
+        run(1, copy);
+        return copy;
+    }
+
+    /** The original is stopped at first, so that no objection protects it. */
+    private void assertAdoptsOnly(Cluster heir, Cluster lost) {
+        run(1, heir);
+        assertThat(heir.canDelete()).isFalse();
+        run(70, heir, original);
+        assertThat(heir.canDeleteBelow(lost.tiering().owner())).isTrue();
+        assertThat(original.canDelete()).isTrue();
+    }
+
     private List<String> claims() throws IOException {
         return store.list("own/claims/").stream().map(ObjectStore.Item::key).toList();
     }
@@ -202,6 +294,19 @@ final class ClaimRenewalTest {
             return new Cluster(metadata.view(), address);
         }
 
+        Cluster recovered(boolean adopts) {
+            return new Cluster(
+                    RecoveryPlan.of(metadata.view(), 1, "s", "next", adopts).recovered(),
+                    ELSEWHERE);
+        }
+
+        /** Until 0.5.0, a recovered cluster's name did not depend on the lost one's adoptions. */
+        Cluster recoveredByOlderRelease() {
+            var change =
+                    new TieringCommand.ChangeOwner(tiering().owner(), remote.randomName(), true);
+            return new Cluster(metadata.view().apply(change).next(), ELSEWHERE);
+        }
+
         Tiering tiering() {
             return metadata.view().tiering().orElseThrow();
         }
@@ -220,9 +325,13 @@ final class ClaimRenewalTest {
 
         /** Tries an object that has the original's first name. */
         boolean canDelete() {
+            return canDeleteBelow("own");
+        }
+
+        boolean canDeleteBelow(String owner) {
             return succeeds(
                     objects -> {
-                        objects.delete(new ObjectKey("own", 1, 1, 1, "0".repeat(16)).toString());
+                        objects.delete(new ObjectKey(owner, 1, 1, 1, "0".repeat(16)).toString());
                         return true;
                     });
         }
