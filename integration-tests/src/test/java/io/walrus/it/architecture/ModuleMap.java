@@ -141,7 +141,7 @@ final class ModuleMap {
             node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.adapter.tcp node.assembly node.observe.* node.storage.* node.task wal
             node.command.demo       : client metadata.raft protocol report
             node.command.doctor     : internal internal.store node.observe.* node.storage.* node.task wal
-            node.command.store      : cli cli.command cli.connection cli.output client internal internal.store metadata node.storage.remote protocol report
+            node.command.store      : cli cli.command cli.connection cli.output client internal internal.store metadata node.operation.backup node.segment.tiering node.storage.read node.storage.remote protocol report
             node.command            : cli cli.cluster cli.command internal metadata metadata.codec metadata.raft node node.adapter.spi node.command.demo node.command.doctor node.command.store node.observe.* node.options node.security node.security.access node.storage.* node.storage.directory node.task node.task.logging protocol report wal wal.thread wal.tool
             node.NodeMain           : cli node.assembly node.command node.task.logging
             node.junit              : client node

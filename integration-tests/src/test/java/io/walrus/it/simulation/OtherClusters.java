@@ -63,10 +63,10 @@ final class OtherClusters {
                             + SharedTopic.partitionsOf(cluster, SharedTopic.TOPIC));
         }
         AttachPlan plan =
-                AttachPlan.of(
-                        new StoredCatalogs(cluster.tiering.orElseThrow().store).contents(),
-                        cluster.consensus.state().tiering().map(Tiering::owner),
-                        Map.of(SharedTopic.TOPIC, SharedTopic.TOPIC));
+                new StoredCatalogs(cluster.tiering.orElseThrow().store)
+                        .plan(
+                                cluster.consensus.state().tiering().map(Tiering::owner),
+                                Map.of(SharedTopic.TOPIC, SharedTopic.TOPIC));
         time.note("a new cluster attaches " + SharedTopic.TOPIC);
         var readers = new Clients(cluster.startAnother());
         readers.await(

@@ -77,10 +77,8 @@ final class ScriptedCatalogsTest {
                     awaitCatalog(tiered);
                     assertThatThrownBy(
                                     () ->
-                                            AttachPlan.of(
-                                                    new StoredCatalogs(tiered.store).contents(),
-                                                    Optional.empty(),
-                                                    Map.of()))
+                                            new StoredCatalogs(tiered.store)
+                                                    .plan(Optional.empty(), Map.of()))
                             .hasMessageContaining("--cluster");
 
                     tiered.deleteTopic();
@@ -306,11 +304,13 @@ final class ScriptedCatalogsTest {
                                                         Optional.empty(),
                                                         row.copy().filter(copy -> at != 1)))
                                 .toList());
-        var history = new StoreContents.History(longer, new TreeMap<>(Map.of(0, longer)));
+        var history =
+                new StoreContents.History(longer, new TreeMap<>(Map.of(0, longer)), List.of());
         return new AttachPlan(
                 plan.location(),
                 plan.cluster(),
                 new TreeMap<>(Map.of(Script.TOPIC, history)),
+                List.of(),
                 List.of());
     }
 
@@ -386,10 +386,7 @@ final class ScriptedCatalogsTest {
     }
 
     private static AttachPlan planOf(TieredScript source) {
-        return AttachPlan.of(
-                new StoredCatalogs(source.store).contents(),
-                Optional.of(ownerOf(source)),
-                Map.of());
+        return new StoredCatalogs(source.store).plan(Optional.of(ownerOf(source)), Map.of());
     }
 
     private static Stream<RemoteCopy> copies(TieredScript tiered) {

@@ -212,10 +212,7 @@ final class ScriptedDamagedObjectsTest {
                     new LossFaults(tiered.script.clients).acceptLoss(TOPIC);
                     time.runFor(30_000);
                     AttachPlan plan =
-                            AttachPlan.of(
-                                    new StoredCatalogs(tiered.store).contents(),
-                                    Optional.empty(),
-                                    Map.of());
+                            new StoredCatalogs(tiered.store).plan(Optional.empty(), Map.of());
                     tiered.cluster.machines.forEach(Machine::cutPower);
                     var other = new TieredScript(TieredScript.start(time, tiered.store));
                     Clients clients = other.script.clients;

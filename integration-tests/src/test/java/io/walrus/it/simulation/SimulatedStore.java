@@ -119,6 +119,10 @@ final class SimulatedStore {
         return !everDamaged.isEmpty();
     }
 
+    boolean isLost(String key) {
+        return Optional.empty().equals(damage.get(key));
+    }
+
     boolean wasDamaged(String key) {
         return everDamaged.contains(key);
     }

@@ -4,6 +4,8 @@ import io.walrus.cli.backup.BackupCommands;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.RangeReader;
 import io.walrus.internal.store.StoreException;
+import io.walrus.node.command.store.AttachPlan;
+import io.walrus.node.command.store.StoreAccess;
 import io.walrus.node.command.store.StoreContents;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.protocol.Command;
@@ -13,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -28,10 +31,22 @@ final class StoredCatalogs implements ObjectStore {
 
     StoreContents contents() {
         try {
-            return StoreContents.read("s3://simulated/walrus", this, Runnable::run);
+            return StoreContents.read(access());
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
+    }
+
+    AttachPlan plan(Optional<String> owner, Map<String, String> names) {
+        try {
+            return AttachPlan.read(access(), owner, names);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    private StoreAccess access() {
+        return new StoreAccess("s3://simulated/walrus", this, Runnable::run);
     }
 
     /** Returns the catalog of the first partition of a cluster's topic. */
@@ -64,6 +79,7 @@ final class StoredCatalogs implements ObjectStore {
             throws IOException {
         byte[] bytes =
                 store.stored(key)
+                        .filter(stored -> !store.isLost(key))
                         .orElseThrow(() -> new StoreException(StoreException.Kind.NOT_FOUND, key));
         byte[] range =
                 Arrays.copyOfRange(
@@ -74,7 +90,7 @@ final class StoredCatalogs implements ObjectStore {
     @Override
     public List<Item> list(String prefix) {
         return store.keys().stream()
-                .filter(key -> key.startsWith(prefix) && !store.wasDamaged(key))
+                .filter(key -> key.startsWith(prefix) && !store.isLost(key))
                 .flatMap(
                         key -> store.stored(key).map(bytes -> new Item(key, bytes.length)).stream())
                 .toList();

@@ -1,15 +1,19 @@
 package io.walrus.node.command.store;
 
 import io.walrus.cli.output.CliFailure;
+import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TrimPoint;
 import io.walrus.node.command.store.StoreContents.Cluster;
 import io.walrus.node.command.store.StoreContents.History;
+import io.walrus.node.storage.read.UnfinishedTransactions;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.node.storage.remote.PartitionCatalog.Row;
 import io.walrus.node.storage.remote.PartitionCatalog.Topic;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,34 +26,68 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topics that {@code walrus store attach} adds to a cluster. Pure.
+ * The topics that {@code walrus store attach} adds to a cluster.
  *
  * @param cluster the name of the cluster that uploaded them
  * @param topics by their new names
  * @param gaps describes what the store lacks of them
+ * @param warnings sentences about further entries that are left out, or could not be checked
  */
 public record AttachPlan(
-        String location, String cluster, SortedMap<String, History> topics, List<String> gaps) {
+        String location,
+        String cluster,
+        SortedMap<String, History> topics,
+        List<String> gaps,
+        List<String> warnings) {
     /**
      * Chooses the topics, or fails the command if they are not those of exactly one cluster.
      *
      * @param names the new name of each topic by its old one, or none for all topics
      */
-    public static AttachPlan of(
-            StoreContents contents, Optional<String> cluster, Map<String, String> names) {
-        Cluster source = sourceOf(contents, cluster, names.keySet());
+    public static AttachPlan read(
+            StoreAccess access, Optional<String> cluster, Map<String, String> names)
+            throws IOException {
+        Cluster source = sourceOf(StoreContents.read(access), cluster, names.keySet());
         var topics = new TreeMap<String, History>();
         var gaps = new ArrayList<String>();
-        for (History topic : source.topics()) {
-            if (names.isEmpty() || names.containsKey(topic.name())) {
+        var warnings = new ArrayList<String>();
+        for (History stored : source.topics()) {
+            if (names.isEmpty() || names.containsKey(stored.name())) {
+                History topic = withWholeTransactions(stored, access);
                 topics.put(names.getOrDefault(topic.name(), topic.name()), topic);
                 gaps.addAll(topic.gaps());
+                warnings.addAll(topic.warnings());
             }
         }
         if (names.isEmpty()) {
             source.unreadable().forEach(key -> gaps.add("a readable catalog in " + key));
+            source.warning().ifPresent(warnings::add);
         }
-        return new AttachPlan(contents.location(), source.name(), topics, gaps);
+        return new AttachPlan(access.location(), source.name(), topics, gaps, warnings);
+    }
+
+    private static History withWholeTransactions(History topic, StoreAccess access)
+            throws IOException {
+        List<UnfinishedTransactions.Result> results =
+                access.readEach(
+                        topic.partitions().values(),
+                        one -> UnfinishedTransactions.abortIn(one, access.objects()));
+        var partitions = new TreeMap<Integer, PartitionCatalog>();
+        var warnings = new ArrayList<>(topic.warnings());
+        for (UnfinishedTransactions.Result result : results) {
+            int index = result.catalog().partition();
+            partitions.put(index, result.catalog().withoutTrimmedRows());
+            if (result.transactions() > 0) {
+                warnings.add(
+                        "Left out %s in %s@%s, because the store lacks the end of %s."
+                                .formatted(
+                                        EntryWriter.counted(result.records(), "record"),
+                                        topic.name(),
+                                        index,
+                                        EntryWriter.counted(result.transactions(), "transaction")));
+            }
+        }
+        return new History(topic.newest(), partitions, warnings);
     }
 
     private static Cluster sourceOf(
@@ -131,14 +169,12 @@ public record AttachPlan(
                         found.rows().stream().map(this::attached).toList());
     }
 
-    /** History that the other cluster had attached itself stays where it is. */
+    /** History that the other cluster had attached itself stays where it was found. */
     private Row attached(Row row) {
-        return new Row(
-                row.number(),
-                row.baseOffset(),
-                row.epoch(),
-                row.size(),
-                row.compacted(),
-                row.copy().map(copy -> copy.at(copy.isAttached() ? copy.location() : location)));
+        return row.at(
+                row.copy()
+                        .filter(RemoteCopy::isAttached)
+                        .map(RemoteCopy::location)
+                        .orElse(location));
     }
 }

@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
         })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields.
 final class StoreAttachCommand extends ServerCommand implements Runnable {
-    @Parameters(index = "0", paramLabel = "LOCATION", description = StoreContents.LOCATION)
+    @Parameters(index = "0", paramLabel = "LOCATION", description = StoreAccess.LOCATION)
     private String location;
 
     @Parameters(
@@ -68,11 +68,11 @@ final class StoreAttachCommand extends ServerCommand implements Runnable {
     @Override
     public void run() {
         Map<String, String> names = names();
-        var plan =
-                AttachPlan.of(
-                        StoreContents.at(location, root().streams()),
-                        Optional.ofNullable(cluster),
-                        names);
+        AttachPlan plan =
+                StoreAccess.read(
+                        location,
+                        root().streams(),
+                        access -> AttachPlan.read(access, Optional.ofNullable(cluster), names));
         if (!plan.gaps().isEmpty() && !skipsLost) {
             throw new CliFailure(
                     ExitCode.REFUSED,
@@ -84,6 +84,7 @@ final class StoreAttachCommand extends ServerCommand implements Runnable {
                 .run();
         plan.topics().forEach(this::report);
         plan.gaps().forEach(gap -> root().note("The store lacks " + gap + "."));
+        plan.warnings().forEach(root()::note);
         plan.partitions().stream()
                 .flatMap(PartitionCatalog::copies)
                 .map(RemoteCopy::location)

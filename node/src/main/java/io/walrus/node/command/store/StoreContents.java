@@ -1,21 +1,17 @@
 package io.walrus.node.command.store;
 
-import io.walrus.cli.CliStreams;
-import io.walrus.cli.output.CliFailure;
-import io.walrus.cli.output.ExitCode;
-import io.walrus.internal.store.DirectoryStore;
+import io.walrus.cli.output.EntryWriter;
 import io.walrus.internal.store.ObjectStore;
-import io.walrus.internal.store.ObjectStores;
-import io.walrus.internal.store.OutageRetries;
 import io.walrus.metadata.RemoteCopy;
+import io.walrus.node.command.store.CatalogCheck.Checked;
 import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.CatalogKey.Found;
+import io.walrus.node.storage.remote.ObjectKey;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.node.storage.remote.RemoteStore;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -24,26 +20,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 
 /**
- * The clusters and topics in an object store, according to its catalogs. Reading them changes
- * nothing.
+ * The clusters and topics in an object store, as far as both its catalogs and their objects exist.
+ * Reading them changes nothing.
  *
  * @param location the normalized location
  */
 public record StoreContents(String location, List<Cluster> clusters) {
-    static final String LOCATION =
-            "The directory or s3://BUCKET/PREFIX that a cluster had as its --object-store.";
-
-    private static final int THREADS = 16;
-
     /** A running cluster may replace a catalog between the listing and the read. */
     private static final int ATTEMPTS_MAX = 3;
 
@@ -51,27 +38,44 @@ public record StoreContents(String location, List<Cluster> clusters) {
      * One owner of keys.
      *
      * @param unreadable the key of each partition's catalog that is damaged or too new
+     * @param uncataloged the prefix of each partition that has objects but no catalog
      */
-    public record Cluster(String name, List<History> topics, List<String> unreadable) {}
+    public record Cluster(
+            String name, List<History> topics, List<String> unreadable, List<String> uncataloged) {
+        Optional<String> warning() {
+            return uncataloged.stream().findFirst().map(this::describeUncataloged);
+        }
+
+        private String describeUncataloged(String example) {
+            return "The store has objects of %s without a catalog, such as those in %s. Unless they belong to deleted topics, let the original cluster write its catalogs, and copy the store again if this is a copy."
+                    .formatted(EntryWriter.counted(uncataloged.size(), "partition"), example);
+        }
+    }
 
     /**
      * The catalogs of one topic.
      *
      * @param newest the one that has the latest settings
+     * @param warnings sentences about entries that may be lacking, but do not prevent attaching
      */
     public record History(
-            PartitionCatalog newest, SortedMap<Integer, PartitionCatalog> partitions) {
+            PartitionCatalog newest,
+            SortedMap<Integer, PartitionCatalog> partitions,
+            List<String> warnings) {
         /** The catalogs of a deleted topic with the same name may still be there. */
-        static History of(List<Found> sameName) {
+        static History of(List<Checked> sameName) {
             PartitionCatalog newest =
                     Collections.max(sameName, Comparator.comparingLong(one -> one.key().version()))
                             .catalog();
             var partitions = new TreeMap<Integer, PartitionCatalog>();
-            sameName.stream()
-                    .map(Found::catalog)
-                    .filter(one -> one.topic().id() == newest.topic().id())
-                    .forEach(one -> partitions.put(one.partition(), one));
-            return new History(newest, partitions);
+            var warnings = new ArrayList<String>();
+            for (Checked one : sameName) {
+                if (one.catalog().topic().id() == newest.topic().id()) {
+                    partitions.put(one.catalog().partition(), one.catalog());
+                    warnings.addAll(one.warnings());
+                }
+            }
+            return new History(newest, partitions, warnings);
         }
 
         String name() {
@@ -141,96 +145,61 @@ public record StoreContents(String location, List<Cluster> clusters) {
         }
     }
 
-    /** Reads a location as the user has typed it, or fails the command. */
-    static StoreContents at(String typed, CliStreams streams) {
-        String location;
-        try {
-            location = ObjectStores.normalize(typed);
-        } catch (IllegalArgumentException invalid) {
-            throw new CliFailure(ExitCode.USAGE, String.valueOf(invalid.getMessage()));
-        }
-        ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-        var retries = new OutageRetries(streams.err()::println);
-        try (ObjectStore store = ObjectStores.open(location, streams.environment(), retries)) {
-            return read(location, store, threads);
-        } catch (IOException failure) {
-            throw new CliFailure(
-                    ExitCode.REFUSED,
-                    "cannot read %s: %s".formatted(location, DirectoryStore.reasonOf(failure)));
-        } finally {
-            threads.shutdownNow();
-        }
-    }
-
-    /** Reads all catalogs on the given threads, and fails if no cluster has used the store. */
-    public static StoreContents read(String location, ObjectStore store, Executor threads)
-            throws IOException {
+    /** Reads and checks all catalogs, and fails if no cluster has used the store. */
+    public static StoreContents read(StoreAccess access) throws IOException {
+        ObjectStore store = access.objects();
         var clusters = new ArrayList<Cluster>();
         for (ObjectStore.Item child : store.listChildren("")) {
             if (child.key().endsWith("/")) {
                 String owner = child.key().substring(0, child.key().length() - 1);
-                SortedMap<Long, List<CatalogKey>> keys = CatalogKey.list(store, owner);
-                if (!keys.isEmpty() || hasMarker(store, owner)) {
-                    clusters.add(clusterOf(store, owner, keys.values(), threads));
-                }
+                clusterOf(access, owner).ifPresent(clusters::add);
             }
         }
         if (clusters.isEmpty()) {
             throw new IOException(
                     "expected the objects of a cluster, found none; name the location that its nodes had as --object-store");
         }
-        return new StoreContents(location, clusters);
+        return new StoreContents(access.location(), clusters);
     }
 
-    private static boolean hasMarker(ObjectStore store, String owner) throws IOException {
-        return store.listChildren(owner + "/").stream()
-                .anyMatch(item -> item.key().equals(RemoteStore.markerOf(owner)));
-    }
-
-    private static Cluster clusterOf(
-            ObjectStore store,
-            String owner,
-            Collection<List<CatalogKey>> partitions,
-            Executor threads)
+    private static Optional<Cluster> clusterOf(StoreAccess access, String owner)
             throws IOException {
-        var unreadable = new ConcurrentSkipListSet<String>();
-        List<CompletableFuture<Optional<Found>>> reads =
-                partitions.stream()
-                        .map(
-                                keys ->
-                                        CompletableFuture.supplyAsync(
-                                                () -> newestOf(store, keys, unreadable), threads))
+        SortedMap<Long, List<CatalogKey>> keys = CatalogKey.list(access.objects(), owner);
+        List<String> children =
+                access.objects().listChildren(owner + "/").stream()
+                        .map(ObjectStore.Item::key)
                         .toList();
-        try {
-            Map<String, List<Found>> byName =
-                    reads.stream()
-                            .flatMap(read -> read.join().stream())
-                            .collect(Collectors.groupingBy(one -> one.catalog().topic().name()));
-            return new Cluster(
-                    owner,
-                    new TreeMap<>(byName).values().stream().map(History::of).toList(),
-                    List.copyOf(unreadable));
-        } catch (CompletionException failed) {
-            if (failed.getCause() instanceof IOException failure) {
-                throw failure;
-            }
-            throw failed;
+        if (keys.isEmpty() && !children.contains(RemoteStore.markerOf(owner))) {
+            return Optional.empty();
         }
+        var unreadable = new ConcurrentSkipListSet<String>();
+        Map<String, List<Checked>> byName =
+                access
+                        .readEach(keys.values(), listed -> newestOf(access, listed, unreadable))
+                        .stream()
+                        .flatMap(Optional::stream)
+                        .collect(Collectors.groupingBy(one -> one.catalog().topic().name()));
+        var uncataloged = new TreeSet<>(children);
+        uncataloged.removeIf(child -> !child.matches(".*/\\d+/"));
+        keys.keySet().forEach(id -> uncataloged.remove(ObjectKey.prefixOfPartition(owner, id)));
+        return Optional.of(
+                new Cluster(
+                        owner,
+                        new TreeMap<>(byName).values().stream().map(History::of).toList(),
+                        List.copyOf(unreadable),
+                        List.copyOf(uncataloged)));
     }
 
-    private static Optional<Found> newestOf(
-            ObjectStore store, List<CatalogKey> listed, Set<String> unreadable) {
+    private static Optional<Checked> newestOf(
+            StoreAccess access, List<CatalogKey> listed, Set<String> unreadable)
+            throws IOException {
         List<CatalogKey> keys = listed;
-        try {
-            for (int attempts = 0; attempts < ATTEMPTS_MAX && !keys.isEmpty(); attempts++) {
-                Optional<Found> found = CatalogKey.firstIntact(store, keys);
-                if (found.isPresent()) {
-                    return found;
-                }
-                keys = CatalogKey.list(store, keys.get(0).owner(), keys.get(0).topicId());
+        for (int attempts = 0; attempts < ATTEMPTS_MAX && !keys.isEmpty(); attempts++) {
+            Optional<Found> found = CatalogKey.firstIntact(access.objects(), keys);
+            if (found.isPresent()) {
+                return Optional.of(new CatalogCheck(access, found.get()).run());
             }
-        } catch (IOException failure) {
-            throw new CompletionException(failure);
+            keys = CatalogKey.list(access.objects(), keys.get(0).owner(), keys.get(0).topicId());
         }
         keys.stream().limit(1).forEach(key -> unreadable.add(key.toString()));
         return Optional.empty();

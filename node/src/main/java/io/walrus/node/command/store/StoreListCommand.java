@@ -25,12 +25,13 @@ import picocli.CommandLine.Parameters;
 final class StoreListCommand extends Subcommand implements Runnable {
     @Mixin private FormatOption output;
 
-    @Parameters(paramLabel = "LOCATION", description = StoreContents.LOCATION)
+    @Parameters(paramLabel = "LOCATION", description = StoreAccess.LOCATION)
     private String location;
 
     @Override
     public void run() {
-        List<Cluster> clusters = StoreContents.at(location, root().streams()).clusters();
+        List<Cluster> clusters =
+                StoreAccess.read(location, root().streams(), StoreContents::read).clusters();
         if (output.format() == OutputFormat.JSON) {
             root().writeLine(
                             JsonText.encode(
@@ -57,7 +58,7 @@ final class StoreListCommand extends Subcommand implements Runnable {
                         topic.partitionCount(),
                         topic.offsets(),
                         ByteSize.text(topic.bytes()),
-                        topic.gaps().size(),
+                        topic.gaps().size() + topic.warnings().size(),
                         topic.newestAppend().map(Instant::toString).orElse("-"));
             }
         }
@@ -66,6 +67,8 @@ final class StoreListCommand extends Subcommand implements Runnable {
     }
 
     private void explain(Cluster cluster) {
+        cluster.topics().forEach(topic -> topic.warnings().forEach(root()::note));
+        cluster.warning().ifPresent(root()::note);
         for (String key : cluster.unreadable()) {
             root().note("The catalog " + key + " is damaged, or was written by a newer release.");
         }
@@ -93,7 +96,8 @@ final class StoreListCommand extends Subcommand implements Runnable {
                 .put("cluster", cluster.name())
                 .put("former_names", formerNamesOf(cluster))
                 .put("topics", cluster.topics().stream().map(StoreListCommand::topicJson).toList())
-                .put("unreadable_catalogs", cluster.unreadable());
+                .put("unreadable_catalogs", cluster.unreadable())
+                .put("prefixes_without_catalog", cluster.uncataloged());
     }
 
     private static JsonObject topicJson(History topic) {
@@ -115,6 +119,7 @@ final class StoreListCommand extends Subcommand implements Runnable {
                 .put("retention", topic.newest().topic().retention().word())
                 .put("settings", topic.newest().topic().settings())
                 .put("ranges", ranges)
-                .put("gaps", topic.gaps());
+                .put("gaps", topic.gaps())
+                .put("warnings", topic.warnings());
     }
 }

@@ -31,7 +31,7 @@ import java.util.OptionalLong;
  * transactions and has no producers to hand over. The other cluster's transaction numbers and
  * producer ids therefore never meet those of this one.
  */
-final class AttachedPartition {
+public final class AttachedPartition {
     private AttachedPartition() {}
 
     /**
@@ -94,7 +94,8 @@ final class AttachedPartition {
                                         ProducerHistory.NONE.restoredBefore(open))));
     }
 
-    private static SegmentMetadata sealed(Row row) {
+    /** Returns the segment that a row becomes. */
+    public static SegmentMetadata sealed(Row row) {
         Replica nowhere = PartitionSnapshot.NOWHERE;
         List<Compacted.Part> whole = List.of(new Compacted.Part(row.number(), 0));
         Optional<Compacted> asPiece =

@@ -31,7 +31,7 @@ import java.util.concurrent.CompletionStage;
  * describes itself, unless it has transactions, whose outcomes only the manifest had. The result
  * must add up to the segment's row in the metadata.
  */
-final class ManifestSearch {
+public final class ManifestSearch {
     private static final System.Logger LOG = EscapingLogger.named(ManifestSearch.class.getName());
 
     private final ObjectStore objects;
@@ -65,6 +65,19 @@ final class ManifestSearch {
                                 stored.isPresent() || range.isEmpty()
                                         ? CompletableFuture.completedStage(stored)
                                         : rebuild(node, row, range.get()));
+    }
+
+    /** Likewise, without a cluster. This blocks. */
+    public static Optional<Manifest> readOrRebuild(ObjectStore objects, SegmentMetadata row)
+            throws IOException {
+        RemoteCopy copy = row.remote().orElseThrow();
+        Optional<ObjectKey> range = ObjectKey.parse(copy.key());
+        Optional<Manifest> stored =
+                objects.find(copy.key(), copy.tailBytes())
+                        .flatMap(bytes -> Manifest.decode(bytes, row));
+        return stored.isPresent() || range.isEmpty()
+                ? stored
+                : new ManifestSearch(objects, Optional.empty(), row, range.get()).run();
     }
 
     /** The view is from before the listing, so it still has any garbage that the listing shows. */
@@ -108,15 +121,19 @@ final class ManifestSearch {
 
     /** A restored partition has the id and the numbers of a deleted one, whose pieces will go. */
     private boolean mayHaveExpiredTwins() {
-        return !lost.isAttached()
+        return isOwn()
                 && tiering.orElseThrow().garbage().entrySet().stream()
                         .filter(one -> one.getValue() == Tiering.Garbage.EXPIRED_WITH_PIECES)
                         .flatMap(one -> ObjectKey.parse(one.getKey()).stream())
                         .anyMatch(this::overlaps);
     }
 
+    private boolean isOwn() {
+        return tiering.isPresent() && !lost.isAttached();
+    }
+
     private List<String> ownersNewestFirst() {
-        if (lost.isAttached()) {
+        if (!isOwn()) {
             return List.of(range.owner());
         }
         var owners = new ArrayList<>(tiering.orElseThrow().formerOwners());

@@ -29,7 +29,7 @@ public final class AttachedStores {
     private final RemoteStore.Opener opener;
     private final Map<String, ObjectStore> opened = new LinkedHashMap<>(16, 0.75f, true);
 
-    AttachedStores(RemoteStore.Opener opener) {
+    public AttachedStores(RemoteStore.Opener opener) {
         this.opener = opener;
     }
 
@@ -72,7 +72,12 @@ public final class AttachedStores {
         return new Combined(own);
     }
 
-    synchronized void close() {
+    /** Likewise, for a command that has already opened its store. */
+    public ObjectStore beside(ObjectStore own) {
+        return beside(() -> own);
+    }
+
+    public synchronized void close() {
         closeDownTo(0);
     }
 

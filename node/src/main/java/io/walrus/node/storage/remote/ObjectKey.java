@@ -41,6 +41,11 @@ public record ObjectKey(String owner, long topicId, int first, int last, String 
         }
     }
 
+    /** Returns the prefix of all keys that an owner has written for a partition. */
+    public static String prefixOfPartition(String owner, long topicId) {
+        return owner + "/" + topicId + "/";
+    }
+
     /** Returns whether another key, of any owner, is for some of this key's segments. */
     public boolean covers(String key) {
         return parse(key)
@@ -64,6 +69,6 @@ public record ObjectKey(String owner, long topicId, int first, int last, String 
     }
 
     private String prefixOf(String anyOwner, int group) {
-        return anyOwner + "/" + topicId + "/" + group + "/";
+        return prefixOfPartition(anyOwner, topicId) + group + "/";
     }
 }

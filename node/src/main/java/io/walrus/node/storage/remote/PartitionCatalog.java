@@ -95,6 +95,16 @@ public record PartitionCatalog(
             return copy.isEmpty() && size.entries() > 0;
         }
 
+        /** Returns this row with its copy {@linkplain RemoteCopy#at at a location}. */
+        public Row at(String location) {
+            return new Row(
+                    number, baseOffset, epoch, size, compacted, copy.map(one -> one.at(location)));
+        }
+
+        public Row withoutCopy() {
+            return new Row(number, baseOffset, epoch, size, compacted, Optional.empty());
+        }
+
         /**
          * Returns a row for each piece of this folded one. Each includes the empty segments after
          * it.
@@ -148,12 +158,6 @@ public record PartitionCatalog(
     /** Describes a partition of a cluster that has an object store. */
     public static PartitionCatalog of(ClusterMetadata view, TopicMetadata partition) {
         var start = new TrimPoint(partition.startOffset(), partition.beginning());
-        List<Row> rows = rowsFrom(partition, start.offset());
-        if (!rows.isEmpty() && rows.get(0).baseOffset() >= start.offset()) {
-            start =
-                    new TrimPoint(
-                            rows.get(0).baseOffset(), new CursorPosition(rows.get(0).number(), 0));
-        }
         var topic =
                 new Topic(
                         partition.topicName(),
@@ -164,26 +168,23 @@ public record PartitionCatalog(
                         partition.replicas(),
                         view.retentionOf(partition));
         return new PartitionCatalog(
-                view.clusterId(),
-                view.tiering().orElseThrow().formerOwners(),
-                topic,
-                partition.partition(),
-                partition.transactions().isPresent(),
-                start,
-                rows);
+                        view.clusterId(),
+                        view.tiering().orElseThrow().formerOwners(),
+                        topic,
+                        partition.partition(),
+                        partition.transactions().isPresent(),
+                        start,
+                        rowsOf(partition))
+                .withoutTrimmedRows();
     }
 
-    private static List<Row> rowsFrom(TopicMetadata partition, long startOffset) {
+    private static List<Row> rowsOf(TopicMetadata partition) {
         List<SegmentMetadata> segments = partition.segments();
         int end = segments.size();
         while (end > 0 && segments.get(end - 1).remote().isEmpty()) {
             end--;
         }
-        return segments.stream()
-                .limit(end)
-                .map(segment -> rowOf(partition, segment))
-                .dropWhile(row -> row.endOffset() <= startOffset)
-                .toList();
+        return segments.stream().limit(end).map(segment -> rowOf(partition, segment)).toList();
     }
 
     private static Row rowOf(TopicMetadata partition, SegmentMetadata segment) {
@@ -211,6 +212,21 @@ public record PartitionCatalog(
     public PartitionCatalog withRows(List<Row> others) {
         return new PartitionCatalog(
                 clusterId, formerOwners, topic, partition, hasTransactions, start, others);
+    }
+
+    /**
+     * Drops the rows that end before the start, and moves the start into the first that remains.
+     */
+    public PartitionCatalog withoutTrimmedRows() {
+        List<Row> kept = rows.stream().dropWhile(row -> row.endOffset() <= start.offset()).toList();
+        TrimPoint first =
+                kept.isEmpty() || kept.get(0).baseOffset() < start.offset()
+                        ? start
+                        : new TrimPoint(
+                                kept.get(0).baseOffset(),
+                                new CursorPosition(kept.get(0).number(), 0));
+        return new PartitionCatalog(
+                clusterId, formerOwners, topic, partition, hasTransactions, first, kept);
     }
 
     public byte[] encode() throws IOException {
