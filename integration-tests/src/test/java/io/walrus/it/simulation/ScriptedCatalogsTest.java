@@ -6,14 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.node.command.store.AttachPlan;
 import io.walrus.node.command.store.AttachRun;
 import io.walrus.node.command.store.StoreContents;
+import io.walrus.node.observe.TopicTiers;
 import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,6 +55,30 @@ final class ScriptedCatalogsTest {
                     time.runFor(10_000);
                     tiered.store.set(SimulatedStore.Condition.UP);
                     tiered.awaitOffloaded();
+                });
+    }
+
+    @Test
+    void clusterThatIsKilledWithNothingLeftToUploadIsAttachedWhole() {
+        run(
+                tiered -> {
+                    tiered.cluster.levels.upgrade(FeatureLevel.RESILIENCE);
+                    tiered.script.clients.insist(
+                            new ConfigCommand(
+                                    Script.TOPIC, Map.of(TopicSettings.REMOTE_STORAGE, "true")));
+                    tiered.store.set(SimulatedStore.Condition.SLOW);
+                    tiered.fill(4);
+                    tiered.await("the first upload", () -> copies(tiered).findAny().isPresent());
+                    tiered.cluster
+                            .machine(tiered.script.topic().lastSegment().leaderNode())
+                            .cutPower();
+
+                    tiered.await("the other uploads", () -> hasNothingToUpload(tiered));
+                    tiered.cluster.machines.forEach(Machine::cutPower);
+
+                    tiered.store.set(SimulatedStore.Condition.UP);
+                    attachTo(startEmpty(tiered), tiered).assertEveryNodeReadsAll();
+                    tiered.cluster.machines.forEach(Machine::start);
                 });
     }
 
@@ -378,6 +405,12 @@ final class ScriptedCatalogsTest {
             assertThat(seconds).as("seconds without a current catalog").isLessThan(60);
             time.runFor(1_000);
         }
+    }
+
+    private static boolean hasNothingToUpload(TieredScript tiered) {
+        return TopicTiers.of(tiered.cluster.consensus.state(), tiered.script.topic())
+                .filter(tiers -> tiers.pendingBytes() == 0)
+                .isPresent();
     }
 
     private static boolean isStep(Command command, String name) {

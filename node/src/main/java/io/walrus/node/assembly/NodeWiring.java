@@ -99,6 +99,7 @@ public final class NodeWiring {
     private static final long LEASE_SYNC_MILLIS = 100;
     private static final long READY_MILLIS_MAX = 60_000;
     private static final long STORE_STOP_MILLIS_MAX = 1_000;
+    private static final long CATALOG_FLUSH_MILLIS_MAX = 3_000;
     private static final long AUDIT_FLUSH_MILLIS_MAX = 2_000;
     private static final int PEER_CONNECTIONS_PER_LOOP = 2;
     private static final int PEER_CONNECT_MILLIS = 1_000;
@@ -620,11 +621,18 @@ public final class NodeWiring {
                 .eventually(listeners::release)
                 .eventually(kafka::close)
                 .eventually(() -> parts.stop(NodeParts.Stage.ROUTING))
+                .eventually(this::flushCatalogs)
                 .eventually(this::stopRemoteStore)
                 .eventually(this::stopAudit)
                 .eventually(this::stopMetadata)
                 .eventually(() -> parts.stop(NodeParts.Stage.STORAGE))
                 .andThen(stopped -> scheduler.close());
+    }
+
+    private Future<Void> flushCatalogs() {
+        return plane == null
+                ? Future.succeededFuture()
+                : awaitAtMost(CATALOG_FLUSH_MILLIS_MAX, plane.flushCatalogs());
     }
 
     private Future<Void> stopRemoteStore() {

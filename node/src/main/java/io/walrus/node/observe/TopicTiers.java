@@ -1,8 +1,10 @@
 package io.walrus.node.observe;
 
+import io.walrus.metadata.CatalogCheckpoint;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.report.TopicState.Tiers;
@@ -21,7 +23,7 @@ public final class TopicTiers {
             return Optional.empty();
         }
         return partition.segments().stream()
-                .map(segment -> ofSegment(uploads, segment))
+                .map(segment -> ofSegment(view, partition, uploads, segment))
                 .reduce(Tiers::plus);
     }
 
@@ -32,16 +34,27 @@ public final class TopicTiers {
         return TopicSettings.asksForUploads(partition.settings()) ? "compacted" : "off";
     }
 
-    private static Tiers ofSegment(String uploads, SegmentMetadata segment) {
+    /**
+     * A segment is pending from its rollover until another cluster can attach it. Some reports show
+     * only bytes, so it counts as one byte while its size is unknown.
+     */
+    private static Tiers ofSegment(
+            ClusterMetadata view,
+            TopicMetadata partition,
+            String uploads,
+            SegmentMetadata segment) {
         boolean isLocal =
                 segment.count().orElse(0) > 0 && !segment.isOffloaded() && !segment.isGivenUp();
-        boolean isPending = isLocal && uploads.equals("on") && !segment.isUploaded();
+        boolean isSealing = segment.state() == SegmentState.SEALING;
+        boolean awaitsUpload =
+                (isLocal || isSealing) && uploads.equals("on") && !segment.isUploaded();
+        boolean isPending = awaitsUpload || CatalogCheckpoint.isUnlisted(view, partition, segment);
         long bytes = segment.size().map(SegmentSize::bytes).orElse(0L);
         return new Tiers(
                 uploads,
                 isLocal ? bytes : 0,
                 segment.isUploaded() ? segment.remote().orElseThrow().bytes() : 0,
                 isPending ? 1 : 0,
-                isPending ? bytes : 0);
+                isPending ? Math.max(1, bytes) : 0);
     }
 }

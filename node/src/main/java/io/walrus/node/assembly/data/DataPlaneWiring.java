@@ -133,6 +133,7 @@ public final class DataPlaneWiring {
     private final SegmentStore store;
 
     private final Rollover rollover;
+    private final TieringWork tiering;
     private final RoutedDataPlane.Operations operations;
     private final WaitHandlers waits;
     private final RequestHandlers handlers;
@@ -438,7 +439,7 @@ public final class DataPlaneWiring {
                                 replication,
                                 reconciler,
                                 topic -> waiters.isAwaited(Waiters.Event.RECOVERY, topic)));
-        var tiering =
+        this.tiering =
                 new TieringWork(tieringNode, witnesses, cleaning.old(), cleaner::pausedMillis);
         var maintenance = new Maintenance(metadata);
         maintenance.addMonitor(() -> peers.keepOnly(metadata.view().nodes().values()));
@@ -545,6 +546,11 @@ public final class DataPlaneWiring {
 
     public RoutingVerticle.Parts routing() {
         return routing;
+    }
+
+    /** See {@link TieringWork#flushCatalogs}. */
+    public CompletionStage<Void> flushCatalogs() {
+        return tiering.flushCatalogs();
     }
 
     /** Seals a segment that this node leads and gives its topic the next one. */

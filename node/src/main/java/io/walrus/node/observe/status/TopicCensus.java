@@ -3,6 +3,7 @@ package io.walrus.node.observe.status;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.observe.ChangedTopics;
@@ -77,7 +78,7 @@ public final class TopicCensus {
                         view.draining(),
                         view.replicationFactor(),
                         view.featureLevel(),
-                        view.tiering().isPresent());
+                        view.tiering().map(Tiering::owner));
         if (now.equals(conditions)) {
             for (String name : changes.between(counted, view)) {
                 counted.topic(name).ifPresent(old -> add(old, -1, view, live));

@@ -1,9 +1,12 @@
 package io.walrus.node.segment.tiering;
 
 import io.walrus.internal.store.ObjectStore;
+import io.walrus.metadata.CatalogCheckpoint;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
@@ -12,6 +15,8 @@ import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.CatalogKey.Found;
 import io.walrus.node.storage.remote.Ownership;
 import io.walrus.node.storage.remote.PartitionCatalog;
+import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.storage.remote.StoreThreads;
 import io.walrus.node.task.Backoff;
 import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.Stages;
@@ -20,15 +25,24 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the {@link PartitionCatalog} of each tiered partition up to date. The partition's leader
  * does this, but several writers do no harm, because each deletes only older keys than one that it
  * has found intact.
+ *
+ * <p>A turn starts an update, and several run side by side. Each ends by advancing the {@link
+ * CatalogCheckpoint}, after which reports no longer count its uploads as pending.
  *
  * <p>Any thread may call; nothing blocks.
  */
@@ -36,10 +50,17 @@ final class CatalogWriter extends JobRunner {
     /** A node updates a partition's catalog at most this often. */
     private static final long INTERVAL_MILLIS = 10_000;
 
-    /** Likewise, while an offload waits for the catalog. */
+    /** Likewise, while an upload or an offload waits for the catalog. */
     private static final long HURRIED_MILLIS = 1_000;
 
     private static final long OWNER_POLL_MILLIS = 2_000;
+
+    private static final int RUNNING_MAX = StoreThreads.CATALOG_THREADS;
+
+    /** Keeps a checkpoint well below the limit of a metadata command. */
+    private static final int KEYS_MAX = 1_000;
+
+    private static final CompletionStage<Void> DONE = CompletableFuture.completedStage(null);
 
     /** An offload relies only on a catalog that was seen this recently. */
     private static final long TRUSTED_MILLIS = 600_000;
@@ -53,7 +74,11 @@ final class CatalogWriter extends JobRunner {
      * @param epoch the partition's epoch. In a later one, another node may have written
      * @param ownership changes when a copy of the cluster is noticed, which may have written too
      */
-    private record Confirmed(Found stored, long epoch, Ownership ownership, long millis) {}
+    private record Confirmed(Found stored, long epoch, Ownership ownership, long millis) {
+        Set<String> keys() {
+            return stored.catalog().copies().map(RemoteCopy::key).collect(Collectors.toSet());
+        }
+    }
 
     private record Listing(List<CatalogKey> keys, Optional<Found> newest) {}
 
@@ -61,6 +86,7 @@ final class CatalogWriter extends JobRunner {
     private final Backoff pause;
     private final Map<String, Confirmed> confirmed = new ConcurrentHashMap<>();
     private final Map<String, CompletableFuture<Void>> updates = new ConcurrentHashMap<>();
+    private final Map<String, Backoff> retries = new ConcurrentHashMap<>();
 
     CatalogWriter(TieringNode node) {
         super(node.outcomesOf("writing the catalog of", "a topic"), node::newBackoff);
@@ -90,11 +116,15 @@ final class CatalogWriter extends JobRunner {
     @Override
     protected void forget(String partition) {
         confirmed.remove(partition);
+        retries.remove(partition);
     }
 
+    /** The end of each update starts another round. */
     @Override
     protected long pauseMillis() {
-        return pause.remainingMillis();
+        return updates.size() >= (pause.isFailing() ? 1 : RUNNING_MAX)
+                ? NEVER
+                : pause.remainingMillis();
     }
 
     /**
@@ -106,8 +136,7 @@ final class CatalogWriter extends JobRunner {
         return needsCatalog(view, topic)
                 && row.endOffset().orElseThrow() > topic.startOffset()
                 && confirmedOf(topic, TRUSTED_MILLIS).stream()
-                        .flatMap(known -> known.stored().catalog().copies())
-                        .noneMatch(copy -> copy.key().equals(key));
+                        .noneMatch(known -> known.keys().contains(key));
     }
 
     /** Updates a catalog ahead of its turn, and returns the time after which to check again. */
@@ -115,6 +144,45 @@ final class CatalogWriter extends JobRunner {
         long waitMillis =
                 node.mayWriteToStore() ? millisUntilAge(partition, HURRIED_MILLIS) : HURRIED_MILLIS;
         return waitMillis > 0 ? after(waitMillis) : update(partition).thenApply(done -> 0L);
+    }
+
+    /**
+     * Stops the turns, and tries once to write each outdated catalog, those with new uploads first.
+     */
+    CompletionStage<Void> flush() {
+        stop();
+        if (!node.hasStore() || !node.mayWriteToStore()) {
+            return DONE;
+        }
+        ClusterMetadata view = node.view();
+        Map<Boolean, List<TopicMetadata>> byUrgency =
+                view.topics().values().stream()
+                        .filter(topic -> needsFlush(view, topic))
+                        .collect(Collectors.partitioningBy(topic -> isAwaited(view, topic)));
+        Queue<TopicMetadata> queue = new ConcurrentLinkedQueue<>(byUrgency.get(true));
+        queue.addAll(byUrgency.get(false));
+        return Stages.all(
+                        Stream.generate(() -> Stages.repeat(() -> flushNext(queue)))
+                                .limit(RUNNING_MAX)
+                                .toList())
+                .thenAccept(ended -> {});
+    }
+
+    /**
+     * This node has handed its partitions over by now, but their new leaders may be stopping too.
+     */
+    private boolean needsFlush(ClusterMetadata view, TopicMetadata topic) {
+        return needsCatalog(view, topic)
+                && (concerns(topic.name()) || awaitsCheckpoint(view, topic))
+                && currentOf(view, topic, RECHECK_MILLIS).isEmpty();
+    }
+
+    /** A failure ends one of the loops, so an outage soon ends them all. */
+    private CompletionStage<Boolean> flushNext(Queue<TopicMetadata> queue) {
+        TopicMetadata topic = queue.poll();
+        return topic == null
+                ? CompletableFuture.completedStage(false)
+                : reconcile(topic.name()).thenApply(known -> true);
     }
 
     private Optional<TopicMetadata> ledHere(ClusterMetadata view, String partition) {
@@ -135,66 +203,157 @@ final class CatalogWriter extends JobRunner {
         return known == null ? 0 : Math.max(0, known.millis() + ageMillis - node.monotonicMillis());
     }
 
+    private Optional<Confirmed> currentOf(
+            ClusterMetadata view, TopicMetadata topic, long ageMillisMax) {
+        return confirmedOf(topic, ageMillisMax)
+                .filter(known -> known.epoch() == topic.epoch())
+                .filter(known -> known.stored().catalog().equals(PartitionCatalog.of(view, topic)));
+    }
+
+    /** Returns whether an upload waits for the catalog, also at a level that has no checkpoints. */
+    private boolean isAwaited(ClusterMetadata view, TopicMetadata topic) {
+        if (view.featureLevel() >= FeatureLevel.RESILIENCE) {
+            return awaitsCheckpoint(view, topic);
+        }
+        Set<String> listed =
+                confirmedOf(topic, RECHECK_MILLIS).map(Confirmed::keys).orElse(Set.of());
+        return PartitionCatalog.of(view, topic)
+                .copies()
+                .anyMatch(copy -> !listed.contains(copy.key()));
+    }
+
+    private static boolean awaitsCheckpoint(ClusterMetadata view, TopicMetadata topic) {
+        return view.featureLevel() >= FeatureLevel.RESILIENCE
+                && (CatalogCheckpoint.of(view, topic).isEmpty()
+                        || unlistedKeys(view, topic).findAny().isPresent());
+    }
+
+    private static Stream<String> unlistedKeys(ClusterMetadata view, TopicMetadata topic) {
+        return topic.segments().stream()
+                .filter(row -> CatalogCheckpoint.isUnlisted(view, topic, row))
+                .map(row -> row.remote().orElseThrow().key());
+    }
+
     @Override
     protected CompletionStage<Long> takeTurn(String partition) {
-        long waitMillis = millisUntilAge(partition, INTERVAL_MILLIS);
-        if (waitMillis > 0) {
-            return postpone(waitMillis);
-        }
         ClusterMetadata view = node.view();
         TopicMetadata topic = ledHere(view, partition).orElse(null);
         if (topic == null || !node.mayWriteToStore()) {
             return postpone(OWNER_POLL_MILLIS);
         }
-        if (confirmedOf(topic, RECHECK_MILLIS)
-                .filter(known -> known.epoch() == topic.epoch())
-                .filter(known -> known.stored().catalog().equals(PartitionCatalog.of(view, topic)))
-                .isPresent()) {
-            return after(RECHECK_MILLIS);
+        boolean isAwaited = isAwaited(view, topic);
+        Backoff retry = retries.get(partition);
+        long waitMillis =
+                Math.max(
+                        millisUntilAge(partition, isAwaited ? HURRIED_MILLIS : INTERVAL_MILLIS),
+                        retry == null ? 0 : retry.remainingMillis());
+        if (waitMillis > 0) {
+            return postpone(waitMillis);
         }
-        return update(partition)
-                .thenApply(done -> INTERVAL_MILLIS)
-                .exceptionallyCompose(this::failed);
+        Optional<Confirmed> current =
+                currentOf(view, topic, isAwaited ? TRUSTED_MILLIS : RECHECK_MILLIS);
+        if (current.isPresent()) {
+            return checkpoint(partition, current.get())
+                    .thenApply(done -> isAwaited ? HURRIED_MILLIS : RECHECK_MILLIS);
+        }
+        update(partition);
+        return postpone(NEVER);
     }
 
-    private CompletionStage<Long> failed(Throwable failure) {
-        if (!Refusals.from(failure).is(Reason.CHANGED)) {
-            pause.failed();
-        }
-        return CompletableFuture.failedStage(failure);
-    }
-
-    /** A turn and an offload share one update. */
+    /** A turn and an offload share one update, whose end wakes the partition. */
     private CompletionStage<Void> update(String partition) {
-        var ended = new CompletableFuture<Void>();
-        CompletableFuture<Void> running = updates.putIfAbsent(partition, ended);
+        var result = new CompletableFuture<Void>();
+        CompletableFuture<Void> running = updates.putIfAbsent(partition, result);
         if (running != null) {
             return running;
         }
         Stages.relay(
-                CompletableFuture.completedStage(partition)
-                        .thenCompose(this::reconcile)
-                        .whenComplete((done, failure) -> updates.remove(partition)),
-                ended);
-        return ended;
+                outcomes.watch(partition, partition, () -> reconcile(partition))
+                        .thenCompose(known -> checkpoint(partition, known))
+                        .whenComplete((done, failure) -> ended(partition, failure)),
+                result);
+        return result;
     }
 
-    /** A view from after the listing is at least as new as every catalog in it. */
-    private CompletionStage<Void> reconcile(String partition) {
+    private void ended(String partition, @Nullable Throwable failure) {
+        if (failure == null) {
+            retries.remove(partition);
+            pause.succeeded();
+            outcomes.succeeded(partition, partition);
+        } else {
+            failed(partition, failure);
+        }
+        updates.remove(partition);
+        wake(partition);
+        startRound();
+    }
+
+    private void failed(String partition, Throwable failure) {
+        retries.computeIfAbsent(partition, first -> node.newBackoff()).failed();
+        if (!Refusals.from(failure).is(Reason.CHANGED)) {
+            pause.failed();
+        }
+        outcomes.failed(partition, partition, () -> !isStopped() && isWanted(partition), failure);
+    }
+
+    private CompletionStage<Confirmed> reconcile(String partition) {
         var topic =
                 StoredTopic.of(node.view().topic(partition).orElseThrow(CatalogWriter::changed));
         String owner = node.tiering().owner();
-        return node.call(objects -> list(objects, owner, topic))
-                .thenCompose(
-                        listing -> Refusals.caughtUp(node.metadata()).thenApply(current -> listing))
-                .thenCompose(
-                        listing -> node.call(objects -> replace(objects, owner, topic, listing)))
-                .thenAccept(
+        return call(objects -> list(objects, owner, topic))
+                .thenCompose(this::catchUp)
+                .thenCompose(listing -> call(objects -> replace(objects, owner, topic, listing)))
+                .thenApply(
                         known -> {
                             confirmed.put(partition, known);
-                            pause.succeeded();
-                            outcomes.succeeded(partition, partition);
+                            return known;
                         });
+    }
+
+    /**
+     * A view from after the listing is at least as new as every catalog in it. A stopping cluster
+     * may have lost its quorum, so the versions are compared instead.
+     */
+    private CompletionStage<Listing> catchUp(Listing listing) {
+        boolean isAhead =
+                !listing.keys().isEmpty()
+                        && listing.keys().get(0).version() <= node.view().version();
+        return isStopped() && isAhead
+                ? CompletableFuture.completedStage(listing)
+                : Refusals.caughtUp(node.metadata()).thenApply(current -> listing);
+    }
+
+    private CompletionStage<Void> checkpoint(String partition, Confirmed known) {
+        ClusterMetadata view = node.view();
+        TopicMetadata topic = view.topic(partition).orElseThrow(CatalogWriter::changed);
+        if (!awaitsCheckpoint(view, topic)) {
+            return DONE;
+        }
+        List<String> keys =
+                unlistedKeys(view, topic)
+                        .takeWhile(known.keys()::contains)
+                        .limit(KEYS_MAX)
+                        .toList();
+        if (!keys.isEmpty() && awaitsOtherPartitions(view, topic)) {
+            keys = List.of();
+        }
+        CatalogKey stored = known.stored().key();
+        return keys.isEmpty() && CatalogCheckpoint.of(view, topic).isPresent()
+                ? DONE
+                : node.apply(
+                        new TieringCommand.CheckpointCatalog(
+                                partition, stored.topicId(), stored.owner(), keys));
+    }
+
+    /** A topic can be attached only when each partition has a catalog, even an empty partition. */
+    private static boolean awaitsOtherPartitions(ClusterMetadata view, TopicMetadata topic) {
+        return view.partitionsOf(topic.topicName()).stream()
+                .filter(other -> other.id() != topic.id() && needsCatalog(view, other))
+                .anyMatch(other -> CatalogCheckpoint.of(view, other).isEmpty());
+    }
+
+    private <T> CompletionStage<T> call(RemoteStore.Call<T> call) {
+        return node.progress().during(node.store().remote().call(RemoteStore.Lane.CATALOGS, call));
     }
 
     private static Listing list(ObjectStore objects, String owner, StoredTopic topic)

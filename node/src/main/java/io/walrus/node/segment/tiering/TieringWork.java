@@ -8,6 +8,7 @@ import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Ticker;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.ToLongFunction;
 
@@ -16,6 +17,7 @@ public final class TieringWork implements MaintainedPart {
 
     private final Transfers transfers;
     private final Uploads uploads;
+    private final CatalogWriter catalogs;
     private final List<JobRunner> jobs;
 
     /** The cluster's name in the store at the latest change, or empty before it had a store. */
@@ -31,7 +33,7 @@ public final class TieringWork implements MaintainedPart {
             ToLongFunction<StoredTopic> pausedMillis) {
         this.transfers = new Transfers(node);
         this.uploads = new Uploads(node.forJob());
-        var catalogs = new CatalogWriter(node.forJob());
+        this.catalogs = new CatalogWriter(node.forJob());
         this.jobs =
                 List.of(
                         uploads,
@@ -72,5 +74,10 @@ public final class TieringWork implements MaintainedPart {
     public void stop() {
         jobs.forEach(JobRunner::stop);
         transfers.stop();
+    }
+
+    /** Writes the outdated catalogs when the node stops. The caller must limit its wait. */
+    public CompletionStage<Void> flushCatalogs() {
+        return catalogs.flush();
     }
 }

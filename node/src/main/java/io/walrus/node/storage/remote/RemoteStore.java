@@ -31,7 +31,8 @@ public final class RemoteStore {
     /** Each lane has its own threads, so that uploads and readers do not wait for each other. */
     public enum Lane {
         READS,
-        BACKGROUND
+        BACKGROUND,
+        CATALOGS
     }
 
     /** Work that may block on the store. */

@@ -9,6 +9,9 @@ import java.util.concurrent.TimeUnit;
 
 /** The threads of each lane of a {@link RemoteStore}. They exist only while there are requests. */
 public final class StoreThreads {
+    /** Catalogs are small, so their rate depends on how many requests are in flight. */
+    public static final int CATALOG_THREADS = 8;
+
     private static final int READ_THREADS = 16;
     private static final int BACKGROUND_THREADS = 3;
     private static final int QUEUED_MAX = 1_024;
@@ -16,14 +19,20 @@ public final class StoreThreads {
 
     private final Pool reads;
     private final Pool background;
+    private final Pool catalogs;
 
     public StoreThreads(int nodeId) {
         reads = new Pool("walrus-remote-read-" + nodeId, READ_THREADS);
         background = new Pool("walrus-remote-write-" + nodeId, BACKGROUND_THREADS);
+        catalogs = new Pool("walrus-remote-catalog-" + nodeId, CATALOG_THREADS);
     }
 
     public Executor of(RemoteStore.Lane lane) {
-        return lane == RemoteStore.Lane.READS ? reads : background;
+        return switch (lane) {
+            case READS -> reads;
+            case BACKGROUND -> background;
+            case CATALOGS -> catalogs;
+        };
     }
 
     /**
@@ -33,7 +42,8 @@ public final class StoreThreads {
     public CompletionStage<Void> stop() {
         reads.shutdownNow().forEach(Runnable::run);
         background.shutdownNow().forEach(Runnable::run);
-        return CompletableFuture.allOf(reads.ended, background.ended);
+        catalogs.shutdownNow().forEach(Runnable::run);
+        return CompletableFuture.allOf(reads.ended, background.ended, catalogs.ended);
     }
 
     private static final class Pool extends ThreadPoolExecutor {

@@ -287,6 +287,10 @@ final class TieredNodes implements AutoCloseable {
         return new ObjectScrub(parts.get(0), bytesPerSecond);
     }
 
+    CompletionStage<Void> flushCatalogs() {
+        return work.get(0).flushCatalogs();
+    }
+
     Uploads uploads() {
         return work.get(0).uploads();
     }
