@@ -350,20 +350,20 @@ final class ScriptedCatalogsTest {
                 });
     }
 
-    private TieredScript startEmpty(TieredScript beside) {
-        var other = new TieredScript(TieredScript.start(time, beside.store));
+    static TieredScript startEmpty(TieredScript beside) {
+        var other = new TieredScript(TieredScript.start(beside.cluster.time, beside.store));
         other.cluster.levels.upgrade(FeatureLevel.OWNERSHIP);
         other.script.clients.insist(new Command.Delete(Script.TOPIC));
         return other;
     }
 
-    private TieredScript attachTo(TieredScript target, TieredScript source) {
+    static TieredScript attachTo(TieredScript target, TieredScript source) {
         attach(target, planOf(source), UnaryOperator.identity());
         target.written.addAll(source.written);
         return target;
     }
 
-    private void attach(
+    private static void attach(
             TieredScript target, AttachPlan plan, UnaryOperator<Function<Command, Reply>> fault) {
         Clients clients = target.script.clients;
         var run =
@@ -377,7 +377,7 @@ final class ScriptedCatalogsTest {
         if (run.failed()) {
             throw new IllegalStateException(run.cause());
         }
-        time.runFor(500);
+        target.cluster.time.runFor(500);
     }
 
     private static void assertEventuallyReads(Clients clients, List<String> written) {
