@@ -4,20 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.walrus.internal.store.DirectoryStore;
-import io.walrus.internal.store.ObjectStore;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.storage.remote.CatalogKey;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +23,12 @@ import org.junit.jupiter.api.io.TempDir;
 final class CatalogsAtStopTest {
     private final Set<String> hangingPrefixes = ConcurrentHashMap.newKeySet();
     private final CountDownLatch hangingRequests = new CountDownLatch(2);
+    private final CountDownLatch testEnded = new CountDownLatch(1);
+
+    @AfterEach
+    void releaseRequests() {
+        testEnded.countDown();
+    }
 
     @Test
     void stopWritesOneCatalogAndGivesUpOnAnotherThatHangs(@TempDir Path dir) throws IOException {
@@ -39,7 +42,8 @@ final class CatalogsAtStopTest {
                 var wire = fixture.connect()) {
             await().until(() -> fixture.node().view().tiering().isPresent());
             owner = fixture.node().view().tiering().orElseThrow().owner();
-            NodeFixture.remoteOf(fixture.node()).wrap(this::hanging);
+            NodeFixture.remoteOf(fixture.node())
+                    .wrap(store -> StoreInterceptor.around(store, this::hangIfChosen));
             for (String name : List.of("hung", "kept")) {
                 List.of("REGISTER " + name, "PUT " + name + " a", "ROLL " + name)
                         .forEach(wire::ask);
@@ -59,30 +63,13 @@ final class CatalogsAtStopTest {
                 .contains(1L);
     }
 
-    private ObjectStore hanging(ObjectStore store) {
-        InvocationHandler handler =
-                (proxy, method, arguments) -> {
-                    if (method.getName().equals("list")
-                            && hangingPrefixes.contains((String) arguments[0])) {
-                        hangUntilInterrupted();
-                    }
-                    try {
-                        return method.invoke(store, arguments);
-                    } catch (InvocationTargetException failed) {
-                        throw failed.getTargetException();
-                    }
-                };
-        return (ObjectStore)
-                Proxy.newProxyInstance(
-                        ObjectStore.class.getClassLoader(),
-                        new Class<?>[] {ObjectStore.class},
-                        handler);
-    }
-
-    private void hangUntilInterrupted() throws IOException {
+    private void hangIfChosen(String method, Object[] arguments) throws IOException {
+        if (!method.equals("list") || !hangingPrefixes.contains((String) arguments[0])) {
+            return;
+        }
         hangingRequests.countDown();
         try {
-            new CountDownLatch(1).await();
+            testEnded.await();
         } catch (InterruptedException stopped) {
             throw new InterruptedIOException();
         }

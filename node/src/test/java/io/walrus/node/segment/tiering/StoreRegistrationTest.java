@@ -22,9 +22,6 @@ import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.ManualScheduler;
 import java.io.IOException;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -239,17 +236,6 @@ final class StoreRegistrationTest {
     }
 
     private ObjectStore faulty(ObjectStore store) {
-        InvocationHandler handler =
-                (proxy, method, arguments) -> {
-                    fault.before(method.getName());
-                    try {
-                        return method.invoke(store, arguments);
-                    } catch (InvocationTargetException failed) {
-                        throw failed.getTargetException();
-                    }
-                };
-        return (ObjectStore)
-                Proxy.newProxyInstance(
-                        getClass().getClassLoader(), new Class<?>[] {ObjectStore.class}, handler);
+        return StoreInterceptor.around(store, (method, arguments) -> fault.before(method));
     }
 }
