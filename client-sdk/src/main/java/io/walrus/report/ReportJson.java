@@ -3,6 +3,10 @@ package io.walrus.report;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.internal.JsonDocument;
+import io.walrus.internal.JsonDocument.NullableKey;
+import io.walrus.internal.JsonDocument.Tuple;
+import io.walrus.internal.JsonDocument.UnknownKeys;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
@@ -61,7 +65,17 @@ public final class ReportJson {
         String value();
     }
 
-    private record Field(String name, String key, Method accessor, Type type, boolean omitsEmpty) {}
+    private record Field(
+            String name,
+            String key,
+            Method accessor,
+            Type type,
+            boolean omitsEmpty,
+            boolean isRequired) {
+        boolean isInline() {
+            return Inline.class.isAssignableFrom(accessor.getReturnType());
+        }
+    }
 
     private record Shape(Constructor<?> constructor, List<Field> fields) {}
 
@@ -102,8 +116,12 @@ public final class ReportJson {
                 value = optional.orElseThrow();
             } else if (value instanceof OptionalLong number) {
                 value = number.orElseThrow();
+            } else if (value instanceof NullableKey<?> key) {
+                value = key.value().orElse(null);
             }
-            if (value instanceof Inline) {
+            if (value instanceof UnknownKeys unknown) {
+                json.getMap().putAll(unknown.values());
+            } else if (value instanceof Inline) {
                 json.mergeIn(write((Record) value, isCamelCase));
             } else {
                 json.put(isCamelCase ? field.name() : field.key(), toJson(value, isCamelCase));
@@ -122,23 +140,10 @@ public final class ReportJson {
         Shape shape = SHAPES.get(type);
         var values = new ArrayList<@Nullable Object>();
         for (Field field : shape.fields()) {
-            boolean isInline = Inline.class.isAssignableFrom(field.accessor().getReturnType());
-            Object value = isInline ? json : json.getValue(field.key());
-            if (value == null && field.accessor().isAnnotationPresent(Required.class)) {
-                throw new DecodeException("the key '" + field.key() + "' is missing");
-            }
-            try {
-                values.add(fromJson(value, field.type()));
-            } catch (ClassCastException | NumberFormatException mismatch) {
-                throw new DecodeException(
-                        "expected a value of type %s for '%s' in a %s, got %s"
-                                .formatted(
-                                        field.accessor().getReturnType().getSimpleName(),
-                                        field.key(),
-                                        type.getSimpleName(),
-                                        value),
-                        mismatch);
-            }
+            values.add(
+                    field.type().equals(UnknownKeys.class)
+                            ? unknownKeysIn(json, type)
+                            : componentOf(json, field, type));
         }
         try {
             return type.cast(shape.constructor().newInstance(values.toArray()));
@@ -148,9 +153,82 @@ public final class ReportJson {
         }
     }
 
+    private static @Nullable Object componentOf(JsonObject json, Field field, Class<?> owner) {
+        Object value = field.isInline() ? json : json.getValue(field.key());
+        if (value == null && field.isRequired()) {
+            throw new DecodeException("the key '" + field.key() + "' is missing");
+        }
+        Class<?> kind = field.accessor().getReturnType();
+        if (value == null && kind == NullableKey.class && json.containsKey(field.key())) {
+            return NullableKey.of(Optional.empty());
+        }
+        boolean isStrict = JsonDocument.class.isAssignableFrom(owner);
+        if (isStrict && containsNull(value, kind)) {
+            throw new DecodeException("a value is null in '" + field.key() + "'");
+        }
+        try {
+            return fromJson(value, field.type());
+        } catch (DecodeException nested) {
+            throw isStrict && !field.isInline()
+                    ? new DecodeException(nested.getMessage() + " in '" + field.key() + "'", nested)
+                    : nested;
+        } catch (ClassCastException | NumberFormatException mismatch) {
+            throw new DecodeException(
+                    "expected a value of type %s for '%s' in a %s, got %s"
+                            .formatted(
+                                    kind.getSimpleName(),
+                                    field.key(),
+                                    owner.getSimpleName(),
+                                    value),
+                    mismatch);
+        }
+    }
+
+    private static boolean containsNull(@Nullable Object value, Class<?> kind) {
+        if (kind == Map.class && value instanceof JsonObject map) {
+            return map.getMap().values().stream().anyMatch(Objects::isNull);
+        }
+        return kind == List.class
+                && value instanceof JsonArray list
+                && list.stream().anyMatch(Objects::isNull);
+    }
+
+    private static UnknownKeys unknownKeysIn(JsonObject json, Class<?> type) {
+        var unknown = new LinkedHashMap<>(json.getMap());
+        removeKeysOf(type, unknown);
+        return unknown.isEmpty()
+                ? UnknownKeys.NONE
+                : new UnknownKeys(Collections.unmodifiableMap(unknown));
+    }
+
+    private static void removeKeysOf(Class<?> type, Map<String, ?> keys) {
+        for (Field field : SHAPES.get(type).fields()) {
+            if (field.isInline()) {
+                removeKeysOf(field.accessor().getReturnType(), keys);
+            } else if (!field.type().equals(UnknownKeys.class)) {
+                keys.remove(field.key());
+            }
+        }
+    }
+
+    /** Gives each item the key of its component. Further items become unknown keys. */
+    private static JsonObject withKeys(JsonArray tuple, Class<?> type) {
+        List<Field> fields = SHAPES.get(type).fields();
+        var json = new JsonObject();
+        for (int at = 0; at < tuple.size(); at++) {
+            json.put(
+                    at < fields.size() ? fields.get(at).key() : Integer.toString(at),
+                    tuple.getValue(at));
+        }
+        return json;
+    }
+
     private static @Nullable Object toJson(@Nullable Object value, boolean isCamelCase) {
         if (value instanceof Record report) {
-            return write(report, isCamelCase);
+            JsonObject json = write(report, isCamelCase);
+            return report instanceof Tuple
+                    ? new JsonArray(new ArrayList<>(json.getMap().values()))
+                    : json;
         }
         if (value instanceof Collection<?> items) {
             var array = new JsonArray();
@@ -174,6 +252,9 @@ public final class ReportJson {
             return containerOf(value, container.getRawType(), container.getActualTypeArguments());
         }
         var kind = (Class<?>) type;
+        if (value != null && Tuple.class.isAssignableFrom(kind)) {
+            return read(withKeys((JsonArray) value, kind), kind.asSubclass(Record.class));
+        }
         if (kind.isRecord()) {
             return read(
                     value == null ? new JsonObject() : (JsonObject) value,
@@ -206,6 +287,11 @@ public final class ReportJson {
     private static Object containerOf(@Nullable Object value, Type kind, Type[] contents) {
         if (kind.equals(Optional.class)) {
             return Optional.ofNullable(value == null ? null : fromJson(value, contents[0]));
+        }
+        if (kind.equals(NullableKey.class)) {
+            return value == null
+                    ? NullableKey.missing()
+                    : NullableKey.of(Optional.ofNullable(fromJson(value, contents[0])));
         }
         if (kind.equals(List.class)) {
             var items = new ArrayList<@Nullable Object>();
@@ -247,8 +333,19 @@ public final class ReportJson {
             boolean omitsEmpty =
                     component.isAnnotationPresent(OmitEmpty.class)
                             || component.getType() == Optional.class
-                            || component.getType() == OptionalLong.class;
-            fields.add(new Field(name, key, accessor, component.getGenericType(), omitsEmpty));
+                            || component.getType() == OptionalLong.class
+                            || component.getType() == NullableKey.class;
+            boolean isRequired =
+                    accessor.isAnnotationPresent(Required.class)
+                            || (JsonDocument.class.isAssignableFrom(type) && !omitsEmpty);
+            fields.add(
+                    new Field(
+                            name,
+                            key,
+                            accessor,
+                            component.getGenericType(),
+                            omitsEmpty,
+                            isRequired));
             parameters.add(component.getType());
         }
         try {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
+import io.walrus.internal.JsonDocument;
+import io.walrus.internal.JsonDocument.UnknownKeys;
 import io.walrus.report.ReportJson.OmitEmpty;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +60,18 @@ final class ReportJsonTest {
         assertThatThrownBy(() -> ReportJson.read(JsonObject.of("node_id", "one"), Node.class))
                 .isInstanceOf(DecodeException.class)
                 .hasMessage("expected a value of type int for 'node_id' in a Node, got one");
+    }
+
+    @Test
+    void tupleKeepsTheItemsOfANewerRelease() {
+        record Range(int first, long end, UnknownKeys unknown) implements JsonDocument.Tuple {}
+        record Ranges(List<Range> all) implements JsonDocument {}
+        String json = "{\"all\":[[1,2],[3,4,\"later\",null,6]]}";
+
+        Ranges read = ReportJson.read(new JsonObject(json), Ranges.class);
+
+        assertThat(read.all()).map(Range::end).containsExactly(2L, 4L);
+        assertThat(ReportJson.write(read).encode()).isEqualTo(json);
     }
 
     record Sparse(

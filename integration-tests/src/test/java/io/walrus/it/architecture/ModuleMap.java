@@ -50,7 +50,7 @@ final class ModuleMap {
             internal.store :
             internal.wire           :
             protocol                : internal.wire
-            report                  : protocol
+            report                  : internal protocol
             client                  : internal internal.wire protocol report
             client.bus              : client internal protocol report
             client.micrometer       : client protocol report
