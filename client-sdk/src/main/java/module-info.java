@@ -54,6 +54,7 @@ module io.walrus.client {
     exports io.walrus.text;
     // This is not part of the API. A qualified export would not reach a node on the class path.
     exports io.walrus.internal;
+    exports io.walrus.internal.backup;
     exports io.walrus.internal.store;
     exports io.walrus.internal.wire;
 

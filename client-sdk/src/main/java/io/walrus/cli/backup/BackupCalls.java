@@ -1,8 +1,7 @@
 package io.walrus.cli.backup;
 
 import io.vertx.core.Future;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import io.vertx.core.json.DecodeException;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
@@ -10,6 +9,8 @@ import io.walrus.cli.output.ExitCode;
 import io.walrus.client.ClientMetrics;
 import io.walrus.client.RetryPolicy;
 import io.walrus.client.WalrusClientException;
+import io.walrus.internal.ControlCharacters;
+import io.walrus.internal.backup.ClusterCatalog;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -110,26 +111,40 @@ final class BackupCalls implements AutoCloseable {
         return ask(command, Set.of());
     }
 
-    JsonObject json(Command command) {
-        return ServerConnection.json((Reply.Json) call(command));
+    /** Returns the cluster's state, without any partition. */
+    ClusterCatalog catalog() {
+        return catalogAfter(Long.MAX_VALUE);
     }
 
-    /** Returns whether a reply to CATALOG reports at least a feature level, from 10 up. */
-    static boolean hasLevel(JsonObject catalog, int level) {
-        // Released nodes report only whether they are at level 10, which is their highest.
-        int implied = catalog.getBoolean("compression", false) ? SAFEGUARDS_LEVEL : 0;
-        return catalog.getInteger("feature_level", implied) >= level;
+    ClusterCatalog catalogAfter(long partitionId) {
+        return read(call(new BackupCommand.Catalog(partitionId)), ClusterCatalog.class);
+    }
+
+    /** Reads a reply, or fails the command if a key is missing or invalid. */
+    static <R extends Record> R read(Reply reply, Class<R> type) {
+        try {
+            return ServerConnection.report(reply, type);
+        } catch (DecodeException invalid) {
+            throw CliFailure.refused(
+                    "cannot read the node's reply (%s); run the command with the nodes' version of walrus"
+                            .formatted(reasonOf(invalid)));
+        }
+    }
+
+    static String reasonOf(DecodeException invalid) {
+        return ControlCharacters.escape(
+                String.valueOf(invalid.getMessage()).lines().findFirst().orElse(""));
     }
 
     /** Returns the name and id of every partition, in the order of their ids. */
-    List<JsonObject> partitions() {
-        var all = new ArrayList<JsonObject>();
-        for (long afterId = 0; ; afterId = all.get(all.size() - 1).getLong("id")) {
-            JsonArray page = json(new BackupCommand.Catalog(afterId)).getJsonArray("partitions");
+    List<ClusterCatalog.Listed> partitions() {
+        var all = new ArrayList<ClusterCatalog.Listed>();
+        for (long afterId = 0; ; afterId = all.get(all.size() - 1).id()) {
+            List<ClusterCatalog.Listed> page = catalogAfter(afterId).partitions();
             if (page.isEmpty()) {
                 return all;
             }
-            page.forEach(one -> all.add((JsonObject) one));
+            all.addAll(page);
         }
     }
 

@@ -6,7 +6,11 @@ import static io.walrus.cli.output.EntryWriter.countedInThousands;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.walrus.internal.JsonDocument;
 import io.walrus.internal.Policy;
+import io.walrus.internal.backup.ClusterSettings;
+import io.walrus.internal.backup.SavedPartition;
+import io.walrus.internal.backup.SavedSegment;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.report.ReportJson;
@@ -19,11 +23,12 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -67,7 +72,7 @@ record BackupManifest(
         int number,
         String id,
         Instant time,
-        JsonObject cluster,
+        ClusterSettings cluster,
         List<Part> partitions,
         Optional<Policy> policy) {
 
@@ -80,6 +85,21 @@ record BackupManifest(
     private static final String HEADER_START = "{\"walrus_backup\":";
     private static final Pattern INTERNAL = Pattern.compile("__group\\.([0-9]{1,18})\\.(.+)");
 
+    /** The start of the first line, which every format has. */
+    private record Version(int walrusBackup) implements JsonDocument, ReportJson.Inline {}
+
+    private record Header(
+            Version version,
+            String id,
+            String time,
+            ClusterSettings cluster,
+            Optional<Policy> policy)
+            implements JsonDocument {}
+
+    /** The items of a block depend on the format, so {@link BackupBlock} converts them. */
+    private record PartLine(SavedPartition snapshot, Map<Integer, List<JsonArray>> blocks)
+            implements JsonDocument {}
+
     /** A group in one partition. */
     record Group(long partitionId, String name) {
         /** The name of the topic with the group's state, if the partition had that id. */
@@ -88,19 +108,47 @@ record BackupManifest(
         }
     }
 
-    /**
-     * One partition. While it is being copied, one thread at a time changes it.
-     *
-     * @param snapshot the reply to SNAPSHOT
-     * @param blocks the blocks of each segment in order, by segment number
-     */
-    record Part(JsonObject snapshot, SortedMap<Integer, List<BackupBlock>> blocks) {
+    /** One partition. While it is being copied, one thread at a time changes its blocks. */
+    static final class Part {
+        private final SortedMap<Integer, List<BackupBlock>> blocks;
+        private final List<SavedSegment> segments;
+        private final Map<Integer, Integer> indexByNumber = new HashMap<>();
+        private final SavedPartition snapshot;
+
+        Part(SavedPartition saved, SortedMap<Integer, List<BackupBlock>> blocks) {
+            this.blocks = blocks;
+            this.segments = new ArrayList<>(saved.segments());
+            this.snapshot =
+                    saved.withSegments(saved.baseOffset(), Collections.unmodifiableList(segments));
+            for (int at = 0; at < segments.size(); at++) {
+                indexByNumber.put(segments.get(at).number(), at);
+            }
+        }
+
+        /** A view that shows each {@link #update}. */
+        SavedPartition snapshot() {
+            return snapshot;
+        }
+
+        /** The blocks of each segment in order, by segment number. */
+        SortedMap<Integer, List<BackupBlock>> blocks() {
+            return blocks;
+        }
+
+        /**
+         * Replaces the segment that has the same number. Different segments may be replaced at
+         * once.
+         */
+        void update(SavedSegment changed) {
+            segments.set(Objects.requireNonNull(indexByNumber.get(changed.number())), changed);
+        }
+
         String name() {
-            return snapshot.getString("name");
+            return snapshot.name();
         }
 
         long id() {
-            return snapshot.getLong("id");
+            return snapshot.id();
         }
 
         String topic() {
@@ -109,7 +157,7 @@ record BackupManifest(
 
         /** The configured number of replicas, or 0 for the cluster's default. */
         int replicas() {
-            return snapshot.getJsonObject("settings").getInteger("replicas");
+            return snapshot.settings().replicas();
         }
 
         boolean isSameAs(Part other) {
@@ -132,17 +180,15 @@ record BackupManifest(
             return blocks.values().stream().mapToLong(BackupBlock::entriesIn).sum();
         }
 
-        List<Segment> segments() {
-            return snapshot.getJsonArray("segments").stream()
-                    .map(json -> new Segment((JsonObject) json))
-                    .toList();
+        List<SavedSegment> segments() {
+            return snapshot.segments();
         }
 
-        List<BackupBlock> blocksOf(Segment segment) {
+        List<BackupBlock> blocksOf(SavedSegment segment) {
             return blocks.getOrDefault(segment.number(), List.of());
         }
 
-        NavigableMap<Long, BackupBlock> blocksByOffset(Segment segment) {
+        NavigableMap<Long, BackupBlock> blocksByOffset(SavedSegment segment) {
             var byOffset = new TreeMap<Long, BackupBlock>();
             putByOffset(blocksOf(segment), 0, byOffset);
             return byOffset;
@@ -152,7 +198,7 @@ record BackupManifest(
         NavigableMap<Long, BackupBlock> blocksByTopicOffset() {
             var byOffset = new TreeMap<Long, BackupBlock>();
             long base = baseOffset();
-            for (Segment segment : segments()) {
+            for (SavedSegment segment : segments()) {
                 putByOffset(blocksOf(segment), base, byOffset);
                 base += segment.count();
             }
@@ -169,58 +215,52 @@ record BackupManifest(
         }
 
         long baseOffset() {
-            return snapshot.getLong("base_offset", 0L);
+            return snapshot.baseOffset();
         }
 
         /** The generation of the latest compaction pass that has begun, or 0. */
         long pass() {
-            return snapshot.getJsonObject("compaction", JsonObject.of()).getLong("generation", 0L);
+            return snapshot.compaction().map(SavedPartition.Compaction::generation).orElse(0L);
         }
 
         /** The number of offsets in the segments that the latest pass has published. */
         long passProgress() {
             return segments().stream()
                     .filter(segment -> segment.isCompacted() && segment.generation() == pass())
-                    .mapToLong(Segment::count)
+                    .mapToLong(SavedSegment::count)
                     .sum();
         }
 
         /** Whether its sealed segments are stored in compressed form. */
         boolean isCompressed() {
-            JsonObject configs = snapshot.getJsonObject("settings").getJsonObject("configs");
+            Map<String, String> configs = snapshot.settings().configs();
             return !isInternal()
-                    && !"uncompressed".equals(configs.getString(ConfigCommand.COMPRESSION_TYPE));
+                    && !"uncompressed".equals(configs.get(ConfigCommand.COMPRESSION_TYPE));
         }
 
         /** Whether a pass may have removed records by key, and not merely merged segments. */
         boolean mayHaveLostKeys() {
-            return snapshot.getJsonObject("compaction", JsonObject.of())
-                                    .getLong("cleaned_offset", 0L)
-                            > 0
-                    || segments().stream().anyMatch(Segment::mayHaveLostKeys);
+            return snapshot.compaction().filter(passes -> passes.cleanedOffset() > 0).isPresent()
+                    || segments().stream().anyMatch(SavedSegment::mayHaveLostKeys);
         }
 
         /** Whether a pass has begun to compact or merge segments, even if it has rewritten none. */
         boolean isCompacted() {
-            return pass() > 0 || segments().stream().anyMatch(Segment::isCompacted);
+            return pass() > 0 || segments().stream().anyMatch(SavedSegment::isCompacted);
         }
 
         /** Whether it has the segment of another snapshot, and no compaction lies between them. */
-        boolean hasSameGeneration(Segment segment) {
+        boolean hasSameGeneration(SavedSegment segment) {
             return segments().stream()
-                    .anyMatch(
-                            own ->
-                                    own.number() == segment.number()
-                                            && Objects.equals(
-                                                    own.json().getValue("compacted"),
-                                                    segment.json().getValue("compacted")));
+                    .filter(own -> own.number() == segment.number())
+                    .anyMatch(own -> own.compacted().equals(segment.compacted()));
         }
 
         /**
          * Returns the blocks that make up all of a segment of a later snapshot, or none. They may
          * be those of the segments that were merged into it, unless the merge removed entries.
          */
-        List<BackupBlock> completeCopyOf(Part later, Segment segment) {
+        List<BackupBlock> completeCopyOf(Part later, SavedSegment segment) {
             List<BackupBlock> found = List.of();
             if (hasSameGeneration(segment)) {
                 found = blocksOf(segment);
@@ -237,13 +277,13 @@ record BackupManifest(
          * Returns the blocks that overlap a segment which the cluster has since cut out of a larger
          * one, by their offsets in it. The first offset may be negative.
          */
-        NavigableMap<Long, BackupBlock> blocksAround(Part later, Segment segment) {
+        NavigableMap<Long, BackupBlock> blocksAround(Part later, SavedSegment segment) {
             var found = new TreeMap<Long, BackupBlock>();
             if (blocks.isEmpty() || !segment.isCompacted() || segment.mayHaveLostKeys()) {
                 return found;
             }
             long start = baseOffset() - later.baseOffsetOf(segment);
-            for (Segment own : segments()) {
+            for (SavedSegment own : segments()) {
                 if (own.count() > segment.count()
                         && start <= 0
                         && start + own.count() >= segment.count()) {
@@ -266,22 +306,25 @@ record BackupManifest(
                     .toList();
         }
 
-        long trimmedOffsets(Segment segment) {
-            long start =
-                    snapshot.getJsonObject("trim", JsonObject.of()).getLong("topic_offset", 0L);
-            return Math.max(0, start - baseOffsetOf(segment));
+        /** The topic offset up to which it was trimmed, or 0. */
+        long trimOffset() {
+            return snapshot.trim().map(SavedPartition.Trim::topicOffset).orElse(0L);
         }
 
-        private long baseOffsetOf(Segment segment) {
+        long trimmedOffsets(SavedSegment segment) {
+            return Math.max(0, trimOffset() - baseOffsetOf(segment));
+        }
+
+        private long baseOffsetOf(SavedSegment segment) {
             return baseOffset()
                     + segments().stream()
                             .filter(own -> own.number() < segment.number())
-                            .mapToLong(Segment::count)
+                            .mapToLong(SavedSegment::count)
                             .sum();
         }
 
         /** The blocks at the start of a segment that both have. */
-        List<BackupBlock> sharedBlocks(Part other, Segment segment) {
+        List<BackupBlock> sharedBlocks(Part other, SavedSegment segment) {
             List<BackupBlock> own = blocksOf(segment);
             List<BackupBlock> others = other.blocksOf(segment);
             int shared = 0;
@@ -293,7 +336,7 @@ record BackupManifest(
         }
 
         /** The number of offsets that remain to be copied. */
-        long missing(Segment segment) {
+        long missing(SavedSegment segment) {
             return segment.isLost() ? 0 : segment.count() - BackupBlock.spanOf(blocksOf(segment));
         }
 
@@ -306,100 +349,21 @@ record BackupManifest(
          * unfolded a segment to find its bad object.
          */
         boolean hasFoundLossSince(Part earlier) {
-            var known = new TreeSet<>(earlier.segments().stream().map(Segment::number).toList());
+            var known =
+                    new TreeSet<>(earlier.segments().stream().map(SavedSegment::number).toList());
             boolean isUnfolded =
                     segments().stream()
-                            .map(Segment::number)
+                            .map(SavedSegment::number)
                             .anyMatch(number -> number < known.last() && !known.contains(number));
             return isUnfolded || lostCount() > earlier.lostCount();
         }
 
         private long lostCount() {
-            return segments().stream().filter(Segment::isLost).count();
+            return segments().stream().filter(SavedSegment::isLost).count();
         }
 
-        String describe(Segment segment) {
+        String describe(SavedSegment segment) {
             return "segment %d of %s".formatted(segment.number(), name());
-        }
-    }
-
-    /** A view of one segment in a snapshot. */
-    record Segment(JsonObject json) {
-        int number() {
-            return json.getInteger("number");
-        }
-
-        /** The number of offsets, including holes. */
-        long count() {
-            return json.getLong("count");
-        }
-
-        boolean isCompacted() {
-            return json.containsKey("compacted");
-        }
-
-        boolean mayHaveLostKeys() {
-            return isCompacted()
-                    && !json.getJsonObject("compacted").getBoolean("merge_only", false);
-        }
-
-        /** 0 unless it is compacted. */
-        long generation() {
-            return isCompacted() ? json.getJsonObject("compacted").getLong("generation") : 0;
-        }
-
-        /** The number of original segments whose places it has. */
-        int parts() {
-            return isCompacted() ? json.getJsonObject("compacted").getJsonArray("parts").size() : 1;
-        }
-
-        /** The offsets at which the original segments begin. */
-        NavigableSet<Long> partStarts() {
-            var starts = new TreeSet<>(List.of(0L));
-            if (isCompacted()) {
-                json.getJsonObject("compacted")
-                        .getJsonArray("parts")
-                        .forEach(part -> starts.add(((JsonArray) part).getLong(1)));
-            }
-            return starts;
-        }
-
-        /** Whether the cluster stored it compressed, whatever the topic's setting was by then. */
-        Optional<Boolean> wasCompressed() {
-            return Optional.ofNullable(json.getBoolean("compressed"));
-        }
-
-        /** The size of its objects in the cluster's store, or 0 if it had none. */
-        long remoteBytes() {
-            return json.getLong("remote_bytes", 0L);
-        }
-
-        void markCompressed(boolean isCompressed) {
-            json.put("compressed", isCompressed);
-        }
-
-        /** The segment must be merged or compacted. */
-        void setEntries(long entries) {
-            json.getJsonObject("compacted").put("records", entries);
-        }
-
-        /** The number of entries that a copy must have. */
-        long entries() {
-            return isCompacted() ? json.getJsonObject("compacted").getLong("records") : count();
-        }
-
-        boolean isLost() {
-            return json.getBoolean("lost", false);
-        }
-
-        /** Whether it is lost, and an operator has accepted that. */
-        boolean isGivenUp() {
-            return json.getBoolean("given_up", false);
-        }
-
-        /** Records that the snapshot has the entries, although the cluster has lost them. */
-        void markPresent() {
-            List.of("lost", "given_up", "skipped", "newest_millis").forEach(json::remove);
         }
     }
 
@@ -408,20 +372,14 @@ record BackupManifest(
         return INTERNAL.matcher(partition).matches();
     }
 
-    /** Whether a cluster has transaction coordinators, given its settings from CATALOG. */
-    static boolean hasTransactions(JsonObject cluster) {
-        return cluster.getBoolean("transactions", false);
-    }
-
     /** Whether entries or the state of groups may be in the formats of transactions. */
     boolean hasTransactions() {
-        return hasTransactions(cluster)
-                || partitions.stream()
-                        .anyMatch(part -> part.snapshot().containsKey("transactions"));
+        return cluster.hasTransactions()
+                || partitions.stream().anyMatch(part -> part.snapshot().transactions().isPresent());
     }
 
     String clusterId() {
-        return cluster.getString("id");
+        return cluster.id().orElse("");
     }
 
     BackupManifest withPartitions(List<Part> others) {
@@ -445,7 +403,7 @@ record BackupManifest(
                 .flatMap(
                         part ->
                                 part.segments().stream()
-                                        .filter(Segment::isLost)
+                                        .filter(SavedSegment::isLost)
                                         .map(part::describe))
                 .toList();
     }
@@ -499,32 +457,22 @@ record BackupManifest(
 
     void write(OutputStream file, int format) throws IOException {
         var out = new CheckedOutputStream(file, new CRC32C());
-        var header =
-                new JsonObject()
-                        .put("walrus_backup", format)
-                        .put("id", id)
-                        .put("time", time.toString())
-                        .put("cluster", cluster);
-        policy.ifPresent(rights -> header.put("policy", ReportJson.write(rights)));
-        writeLine(out, header);
+        writeLine(out, new Header(new Version(format), id, time.toString(), cluster, policy));
         for (Part part : partitions) {
-            var blocks = new JsonObject();
-            part.blocks()
-                    .forEach(
-                            (number, list) ->
-                                    blocks.put(
-                                            number.toString(),
-                                            new JsonArray(
-                                                    list.stream()
-                                                            .map(BackupBlock::toJson)
-                                                            .toList())));
-            writeLine(out, new JsonObject().put("snapshot", part.snapshot()).put("blocks", blocks));
+            var blocks = new TreeMap<Integer, List<JsonArray>>();
+            for (var segment : part.blocks().entrySet()) {
+                blocks.put(
+                        segment.getKey(),
+                        segment.getValue().stream().map(BackupBlock::toJson).toList());
+            }
+            writeLine(out, new PartLine(part.snapshot(), blocks));
         }
         file.write(lastLine(out.getChecksum()).getBytes(StandardCharsets.UTF_8));
     }
 
-    private static void writeLine(OutputStream out, JsonObject line) throws IOException {
-        out.write((JsonText.encode(line) + "\n").getBytes(StandardCharsets.UTF_8));
+    private static void writeLine(OutputStream out, Record line) throws IOException {
+        out.write(
+                (JsonText.encode(ReportJson.write(line)) + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
     private static String lastLine(Checksum checksum) {
@@ -569,8 +517,10 @@ record BackupManifest(
                             .lines()
                             .map(JsonText::parseObject)
                             .iterator());
-        } catch (DecodeException
-                | ClassCastException
+        } catch (DecodeException invalid) {
+            throw new IllegalArgumentException(
+                    "is not the manifest of a backup: " + BackupCalls.reasonOf(invalid), invalid);
+        } catch (ClassCastException
                 | NullPointerException
                 | IndexOutOfBoundsException
                 | DateTimeException invalid) {
@@ -579,37 +529,35 @@ record BackupManifest(
     }
 
     private static BackupManifest parse(int number, Iterator<JsonObject> lines) {
-        JsonObject header = lines.next();
-        int format = header.getInteger("walrus_backup");
+        JsonObject first = lines.next();
+        int format = ReportJson.read(first, Version.class).walrusBackup();
         if (format < 1 || format > FORMAT) {
             throw new IllegalArgumentException(
                     "has format %d, but this release reads only formats 1 to %d; use a newer release"
                             .formatted(format, FORMAT));
         }
+        Header header = ReportJson.read(first, Header.class);
         var partitions = new ArrayList<Part>();
-        lines.forEachRemaining(line -> partitions.add(parsePart(line, format)));
+        lines.forEachRemaining(
+                line -> partitions.add(partOf(ReportJson.read(line, PartLine.class), format)));
         return new BackupManifest(
                 number,
-                header.getString("id"),
-                Instant.parse(header.getString("time")),
-                header.getJsonObject("cluster"),
+                header.id(),
+                Instant.parse(header.time()),
+                header.cluster(),
                 partitions,
-                Optional.ofNullable(header.getJsonObject("policy"))
-                        .map(json -> ReportJson.read(json, Policy.class)));
+                header.policy());
     }
 
-    private static Part parsePart(JsonObject line, int format) {
-        var part = new Part(line.getJsonObject("snapshot"), new TreeMap<>());
-        JsonObject blocks = line.getJsonObject("blocks");
-        for (String number : blocks.fieldNames()) {
-            part.blocks()
-                    .put(
-                            Integer.valueOf(number),
-                            blocks.getJsonArray(number).stream()
-                                    .map(json -> BackupBlock.of((JsonArray) json, format))
-                                    .toList());
+    private static Part partOf(PartLine line, int format) {
+        var blocks = new TreeMap<Integer, List<BackupBlock>>();
+        for (var segment : line.blocks().entrySet()) {
+            blocks.put(
+                    segment.getKey(),
+                    segment.getValue().stream().map(json -> BackupBlock.of(json, format)).toList());
         }
-        for (Segment segment : part.segments()) {
+        var part = new Part(line.snapshot(), blocks);
+        for (SavedSegment segment : part.segments()) {
             if (part.missing(segment) != 0) {
                 throw new IllegalArgumentException(
                         "is incomplete: it does not list all entries of " + part.describe(segment));

@@ -1,15 +1,15 @@
 package io.walrus.cli.backup;
 
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.backup.BackupManifest.Part;
-import io.walrus.cli.backup.BackupManifest.Segment;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.Progress;
 import io.walrus.internal.Policy;
-import io.walrus.protocol.BackupCommand;
+import io.walrus.internal.backup.ClusterCatalog;
+import io.walrus.internal.backup.ClusterSettings;
+import io.walrus.internal.backup.SavedPartition;
+import io.walrus.internal.backup.SavedSegment;
 import io.walrus.protocol.Partition;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -92,8 +92,8 @@ final class BackupRun {
 
     /** Returns the new snapshot once it is durable. */
     BackupManifest run(UUID id, Instant time) throws IOException {
-        JsonObject catalog = catalog();
-        String clusterId = catalog.getJsonObject("cluster").getString("id");
+        ClusterCatalog catalog = catalog();
+        String clusterId = catalog.cluster().id().orElse("");
         Optional<BackupManifest> before = directory.newest(any -> true);
         before.ifPresent(
                 snapshot -> {
@@ -102,8 +102,8 @@ final class BackupRun {
                 });
         // A user who may not read the policy should not find out after hours of copying.
         new PolicyCopy(calls).read(catalog, false);
-        directory.chooseFormat(BackupCalls.hasLevel(catalog, BackupCalls.SAFEGUARDS_LEVEL));
-        if (BackupCalls.hasLevel(catalog, BackupCalls.SAFEGUARDS_LEVEL)) {
+        directory.chooseFormat(catalog.hasLevel(BackupCalls.SAFEGUARDS_LEVEL));
+        if (catalog.hasLevel(BackupCalls.SAFEGUARDS_LEVEL)) {
             source.useExtendedSnapshots();
         }
         var check = new BackupCheck(directory, streams);
@@ -118,7 +118,7 @@ final class BackupRun {
         try {
             copyAll(true);
             copyAll(false);
-            if (BackupManifest.hasTransactions(cluster())) {
+            if (catalog().cluster().hasTransactions()) {
                 copyWholeTransactions();
             }
             dropIncompleteTopics();
@@ -127,13 +127,13 @@ final class BackupRun {
                 damaged = check.damagedAmong(directory.numbers());
             }
             // Read last, so that it has the ACLs of the topics that were created meanwhile.
-            JsonObject last = catalog();
+            ClusterCatalog last = catalog();
             Optional<Policy> policy = new PolicyCopy(calls).read(last, options.withPasswords());
             if (policy.isPresent()) {
                 // The level may have risen meanwhile, and 0.3.0 would ignore the policy.
                 directory.chooseFormat(true);
             }
-            JsonObject cluster = last.getJsonObject("cluster");
+            ClusterSettings cluster = last.cluster();
             checkSameHistory(clusterId, cluster);
             manifest =
                     new BackupManifest(
@@ -167,13 +167,9 @@ final class BackupRun {
         return damaged;
     }
 
-    private JsonObject cluster() {
-        return catalog().getJsonObject("cluster");
-    }
-
-    private JsonObject catalog() {
-        JsonObject page = calls.json(new BackupCommand.Catalog(Long.MAX_VALUE));
-        if (page.containsKey("restoring")) {
+    private ClusterCatalog catalog() {
+        ClusterCatalog page = calls.catalog();
+        if (page.restoring().isPresent()) {
             throw CliFailure.refused(
                     "the cluster has an unfinished restore; finish it with 'walrus restore' first");
         }
@@ -193,11 +189,11 @@ final class BackupRun {
     }
 
     /** During an interruption, the nodes may have been started from old copies. */
-    private void checkSameHistory(String clusterId, JsonObject cluster) throws IOException {
+    private void checkSameHistory(String clusterId, ClusterSettings cluster) throws IOException {
         var replaced =
                 CliFailure.refused(
                         "the cluster was replaced or lost entries during the backup, so no snapshot was made; run the backup again");
-        if (!clusterId.equals(cluster.getString("id"))) {
+        if (!clusterId.equals(cluster.id().orElse(""))) {
             throw replaced;
         }
         if (calls.wasInterrupted()) {
@@ -311,11 +307,11 @@ final class BackupRun {
     /** Since an earlier call, topics may have been deleted, and created again. */
     private void snapshotAll(boolean internal) throws IOException {
         var names = new TreeMap<Long, String>();
-        for (JsonObject one : calls.partitions()) {
-            String name = one.getString("name");
-            if (one.getBoolean("internal") == internal
+        for (ClusterCatalog.Listed one : calls.partitions()) {
+            String name = one.name();
+            if (one.isInternal() == internal
                     && !Partition.of(name).topic().equals(TopicStates.TRANSACTIONS_TOPIC)) {
-                names.put(one.getLong("id"), name);
+                names.put(one.id(), name);
             }
         }
         for (Part part : List.copyOf(parts.values())) {
@@ -337,7 +333,7 @@ final class BackupRun {
     /** Records the partition's current state, with the blocks that this run already has. */
     private void snapshot(String name, long id) {
         Part copied = parts.get(id);
-        Optional<JsonObject> state = source.snapshot(name, id);
+        Optional<SavedPartition> state = source.snapshot(name, id);
         if (state.isEmpty()) {
             dropDeleted(name, id);
             return;
@@ -348,7 +344,7 @@ final class BackupRun {
                     .computeIfAbsent(id, none -> new HashMap<>())
                     .putAll(copied.blocksByTopicOffset());
         }
-        for (Segment segment : part.segments()) {
+        for (SavedSegment segment : part.segments()) {
             List<BackupBlock> blocks =
                     copied != null && copied.hasSameGeneration(segment)
                             ? copied.blocksOf(segment)
@@ -371,12 +367,12 @@ final class BackupRun {
         Part earlier = previous.get(part.id());
         return earlier != null && earlier.isSameAs(part)
                 ? earlier
-                : new Part(JsonObject.of("segments", JsonArray.of()), new TreeMap<>());
+                : new Part(part.snapshot().withSegments(0, List.of()), new TreeMap<>());
     }
 
-    private void checkMayBeSkipped(Part part, Segment segment) {
+    private void checkMayBeSkipped(Part part, SavedSegment segment) {
         if (!options.skipsLost()
-                && !segment.isGivenUp()
+                && !segment.loss().isGivenUp()
                 && earlier(part).segments().stream()
                         .noneMatch(one -> one.number() == segment.number() && one.isLost())) {
             throw CliFailure.refused(
@@ -428,7 +424,7 @@ final class BackupRun {
         }
         copy.fillLostSegments(earlier(part));
         part.segments().stream()
-                .filter(Segment::isLost)
+                .filter(SavedSegment::isLost)
                 .forEach(segment -> checkMayBeSkipped(part, segment));
         return true;
     }
@@ -456,14 +452,13 @@ final class BackupRun {
             if (Partition.of(topic.get(topic.size() - 1).name()).index() >= topic.size()) {
                 // A restore has added the topic between two pages of the catalog.
                 topic.forEach(part -> parts.remove(part.id()));
+                continue;
             }
-            topic.forEach(
-                    part ->
-                            part.snapshot()
-                                    .put("partitions", topic.size())
-                                    .put(
-                                            "settings",
-                                            topic.get(0).snapshot().getJsonObject("settings")));
+            SavedPartition.Settings settings = topic.get(0).snapshot().settings();
+            for (Part part : topic) {
+                SavedPartition agreed = part.snapshot().withTopic(topic.size(), settings);
+                parts.put(part.id(), new Part(agreed, part.blocks()));
+            }
         }
         parts.values()
                 .removeIf(

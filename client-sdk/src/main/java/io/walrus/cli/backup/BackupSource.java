@@ -1,11 +1,12 @@
 package io.walrus.cli.backup;
 
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.backup.BackupManifest.Part;
-import io.walrus.cli.backup.BackupManifest.Segment;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
+import io.walrus.internal.backup.DigestReply;
+import io.walrus.internal.backup.SavedPartition;
+import io.walrus.internal.backup.SavedSegment;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.DumpedHoles;
@@ -63,7 +64,7 @@ final class BackupSource {
     }
 
     /** Returns the current state of a partition. An earlier release knows only SNAPSHOT. */
-    Optional<JsonObject> snapshot(String name, long id) {
+    Optional<SavedPartition> snapshot(String name, long id) {
         String topic = Partition.of(name).name();
         Reply reply =
                 needsExtended
@@ -78,7 +79,7 @@ final class BackupSource {
             return snapshot(name, id);
         }
         return reply instanceof Reply.Json json
-                ? Optional.of(ServerConnection.json(json))
+                ? Optional.of(BackupCalls.read(json, SavedPartition.class))
                 : Optional.empty();
     }
 
@@ -107,7 +108,7 @@ final class BackupSource {
     }
 
     /** Returns as many entries and holes as one reply holds, from at most this many offsets. */
-    Optional<List<Buffer>> readSome(Part part, Segment segment, long offset, long spanMax) {
+    Optional<List<Buffer>> readSome(Part part, SavedSegment segment, long offset, long spanMax) {
         var dump = new BackupCommand.Dump(wireName(part), segment.number(), offset, READ_BYTES);
         Command.OnTopic request =
                 segment.isCompacted()
@@ -146,12 +147,12 @@ final class BackupSource {
     }
 
     /** Returns the block's bytes, or nothing unless the cluster has exactly those at the offset. */
-    Optional<byte[]> find(Part part, Segment segment, long offset, BackupBlock block) {
+    Optional<byte[]> find(Part part, SavedSegment segment, long offset, BackupBlock block) {
         return read(part, segment, offset, block).filter(block::matches);
     }
 
     /** Reads the block's range, but stops once that has more entries than the block. */
-    private Optional<byte[]> read(Part part, Segment segment, long offset, BackupBlock block) {
+    private Optional<byte[]> read(Part part, SavedSegment segment, long offset, BackupBlock block) {
         var dumped = new ArrayList<Buffer>();
         for (long span = 0; span < block.span() && dumped.size() <= 2 * block.entries(); ) {
             Optional<List<Buffer>> more =
@@ -169,7 +170,7 @@ final class BackupSource {
      * Returns whether the cluster has exactly the block's entries at that offset. A node that is
      * too old to compute their digest has to send them.
      */
-    Optional<Boolean> holds(Part part, Segment segment, long offset, BackupBlock block) {
+    Optional<Boolean> holds(Part part, SavedSegment segment, long offset, BackupBlock block) {
         if (hasDigests) {
             var digest =
                     new BackupCommand.Digest(
@@ -181,10 +182,7 @@ final class BackupSource {
             Reply reply = ask(part, digest, REMOVED_OR_TOO_OLD);
             if (!(reply instanceof Reply.Err err)) {
                 return Optional.of(
-                        block.hash()
-                                .equals(
-                                        ServerConnection.json((Reply.Json) reply)
-                                                .getString("sha256")));
+                        block.hash().equals(BackupCalls.read(reply, DigestReply.class).sha256()));
             } else if (err.code() != ErrorCode.NO_COMMAND) {
                 return Optional.empty();
             }

@@ -3,7 +3,6 @@ package io.walrus.cli.backup;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.backup.BackupManifest.Part;
-import io.walrus.cli.backup.BackupManifest.Segment;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.TopicStates;
 import io.walrus.cli.output.CliFailure;
@@ -15,6 +14,7 @@ import io.walrus.internal.OffsetsChange;
 import io.walrus.internal.OffsetsChange.Offset;
 import io.walrus.internal.PendingOffsets;
 import io.walrus.internal.PendingOffsets.OffsetKey;
+import io.walrus.internal.backup.SavedSegment;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.io.IOException;
@@ -107,10 +107,10 @@ final class KafkaOffsetsRestore {
 
     /** Like a coordinator, this uses the newest segment that has a complete state. */
     private Collection<CommittedOffset> read(Part part) throws IOException {
-        List<Segment> segments = part.segments();
+        List<SavedSegment> segments = part.segments();
         try {
             for (int at = segments.size() - 1; at >= 0; at--) {
-                Segment segment = segments.get(at);
+                SavedSegment segment = segments.get(at);
                 if (segment.isLost()) {
                     warn(
                             "some Kafka offsets may be outdated or missing, because the snapshot lacks "

@@ -4,9 +4,9 @@ import static io.walrus.internal.BatchCodec.GROWTH_MAX;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.backup.BackupManifest.Part;
-import io.walrus.cli.backup.BackupManifest.Segment;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.Progress;
+import io.walrus.internal.backup.SavedSegment;
 import io.walrus.protocol.DumpedHoles;
 import io.walrus.report.Usage;
 import java.io.IOException;
@@ -71,7 +71,7 @@ final class PartitionCopy {
             Part earlier, Map<Long, BackupBlock> copied, boolean comparesAll, Progress progress)
             throws IOException {
         for (var found : candidates(earlier, copied)) {
-            Segment segment = found.getKey();
+            SavedSegment segment = found.getKey();
             NavigableMap<Long, BackupBlock> candidates = found.getValue();
             var dump = new SegmentDump(source, part, segment);
             boolean isProven =
@@ -95,21 +95,20 @@ final class PartitionCopy {
                 offset += block.get().span();
                 progress.step(block.get().span());
             }
-            checkEntries(segment);
-            noteCompression(segment);
+            part.update(withCompression(withCheckedEntries(segment)));
         }
         return true;
     }
 
     /** Returns each segment with the earlier blocks that start in it, by offset. */
-    private List<Map.Entry<Segment, NavigableMap<Long, BackupBlock>>> candidates(
+    private List<Map.Entry<SavedSegment, NavigableMap<Long, BackupBlock>>> candidates(
             Part earlier, Map<Long, BackupBlock> copied) {
         NavigableMap<Long, BackupBlock> all =
                 part.isCompacted() ? earlier.blocksByTopicOffset() : new TreeMap<>();
         all.putAll(copied);
-        var candidates = new ArrayList<Map.Entry<Segment, NavigableMap<Long, BackupBlock>>>();
+        var candidates = new ArrayList<Map.Entry<SavedSegment, NavigableMap<Long, BackupBlock>>>();
         long base = part.baseOffset();
-        for (Segment segment : part.segments()) {
+        for (SavedSegment segment : part.segments()) {
             NavigableMap<Long, BackupBlock> byOffset = new TreeMap<>();
             if (segment.isCompacted() && !earlier.hasSameGeneration(segment)) {
                 for (var block : all.subMap(base, base + segment.count()).entrySet()) {
@@ -124,19 +123,20 @@ final class PartitionCopy {
         return candidates;
     }
 
-    private void noteCompression(Segment segment) {
+    private SavedSegment withCompression(SavedSegment segment) {
         // The log stores one time for a whole append.
         long bytes =
                 part.blocksOf(segment).stream()
                         .mapToLong(block -> block.bytes() - (long) Long.BYTES * block.entries())
                         .sum();
         if (bytes >= MEASURED_BYTES_MIN && storedBytes(segment) > 0) {
-            segment.markCompressed(GROWTH_MAX * storedBytes(segment) < bytes);
+            return segment.withCompression(GROWTH_MAX * storedBytes(segment) < bytes);
         }
+        return segment;
     }
 
     /** Returns 0 if the size is unknown. */
-    private long storedBytes(Segment segment) {
+    private long storedBytes(SavedSegment segment) {
         if (segment.remoteBytes() > 0) {
             return segment.remoteBytes();
         }
@@ -147,20 +147,21 @@ final class PartitionCopy {
     }
 
     /** Entries that a replica lacks would otherwise pass for holes. */
-    private void checkEntries(Segment segment) {
+    private SavedSegment withCheckedEntries(SavedSegment segment) {
         long copied = BackupBlock.entriesIn(part.blocksOf(segment));
         if (!segment.isLost() && lacksOnlyTrimmed(segment, segment.entries() - copied)) {
-            segment.setEntries(copied);
+            return segment.withEntries(copied);
         }
         if (!segment.isLost() && copied != segment.entries()) {
             throw CliFailure.refused(
                     "expected %d entries in %s, but the nodes sent %d, so no snapshot was made; check 'walrus cluster health'"
                             .formatted(segment.entries(), part.describe(segment), copied));
         }
+        return segment;
     }
 
     /** The nodes send holes for a damaged block of a merged object, once it was trimmed. */
-    private boolean lacksOnlyTrimmed(Segment segment, long lacking) {
+    private boolean lacksOnlyTrimmed(SavedSegment segment, long lacking) {
         return lacking > 0
                 && segment.isCompacted()
                 && segment.remoteBytes() > 0
@@ -168,7 +169,7 @@ final class PartitionCopy {
     }
 
     /** Returns whether the last blocks prove that the cluster has all of the earlier segment. */
-    private boolean continues(Part earlier, Segment segment) {
+    private boolean continues(Part earlier, SavedSegment segment) {
         List<BackupBlock> blocks = earlier.blocksOf(segment);
         long from = comparedFrom(segment, blocks);
         return from > 0
@@ -181,7 +182,7 @@ final class PartitionCopy {
      * Returns the offset of the first of a snapshot's blocks that has to be compared. A backup of
      * format 1 may itself be spliced from two histories, so its end proves nothing.
      */
-    private static long comparedFrom(Segment segment, List<BackupBlock> blocks) {
+    private static long comparedFrom(SavedSegment segment, List<BackupBlock> blocks) {
         return !segment.mayHaveLostKeys()
                         && blocks.size() > COMPARED_BLOCKS
                         && blocks.stream().allMatch(BackupBlock::hasSha256)
@@ -190,13 +191,13 @@ final class PartitionCopy {
     }
 
     /** Asks the cluster about one block after another, as the stream is consumed. */
-    private Stream<Optional<Boolean>> compare(Part owner, Segment segment, long from) {
+    private Stream<Optional<Boolean>> compare(Part owner, SavedSegment segment, long from) {
         return owner.blocksByOffset(segment).tailMap(from).entrySet().stream()
                 .map(block -> source.holds(part, segment, block.getKey(), block.getValue()));
     }
 
     private Optional<BackupBlock> reuse(
-            Segment segment, long offset, BackupBlock candidate, boolean isProven)
+            SavedSegment segment, long offset, BackupBlock candidate, boolean isProven)
             throws IOException {
         if (offset + candidate.span() > segment.count()) {
             return Optional.empty();
@@ -232,7 +233,7 @@ final class PartitionCopy {
      */
     private Optional<BackupBlock> fetch(
             SegmentDump dump,
-            Segment segment,
+            SavedSegment segment,
             long offset,
             NavigableMap<Long, BackupBlock> candidates)
             throws IOException {
@@ -256,7 +257,7 @@ final class PartitionCopy {
         return Optional.of(block);
     }
 
-    private boolean wouldOutgrow(Segment segment, List<Buffer> dumped) {
+    private boolean wouldOutgrow(SavedSegment segment, List<Buffer> dumped) {
         if (!outgrown.containsKey(segment.number())
                 && SegmentDump.bytesOf(dumped) >= MEASURED_BYTES_MIN
                 && storedBytes(segment) > 0) {
@@ -278,13 +279,13 @@ final class PartitionCopy {
      * tombstones of its keys may have been removed since.
      */
     void fillLostSegments(Part earlier) throws IOException {
-        List<Segment> segments = part.segments();
+        List<SavedSegment> segments = part.segments();
         boolean isSameHistory = false;
         for (int at = segments.size() - 1; at >= 0; at--) {
-            Segment segment = segments.get(at);
+            SavedSegment segment = segments.get(at);
             if (!segment.isLost()) {
                 isSameHistory |= !part.sharedBlocks(earlier, segment).isEmpty();
-            } else if (!(segment.isGivenUp() && part.mayHaveLostKeys())) {
+            } else if (!(segment.loss().isGivenUp() && part.mayHaveLostKeys())) {
                 var blocks = new ArrayList<BackupBlock>();
                 for (BackupBlock block : earlier.completeCopyOf(part, segment)) {
                     stored(block).ifPresent(blocks::add);
@@ -295,7 +296,7 @@ final class PartitionCopy {
                 if (!blocks.isEmpty()
                         && BackupBlock.spanOf(blocks) == segment.count()
                         && (isSameHistory || endsAtSameTime(segment, blocks))) {
-                    segment.markPresent();
+                    part.update(segment.withoutLoss());
                     part.blocks().put(segment.number(), blocks);
                 }
             }
@@ -306,7 +307,7 @@ final class PartitionCopy {
      * Stores a segment's range of the earlier blocks. Returns none unless they have all its
      * entries.
      */
-    private List<BackupBlock> cutOut(Part earlier, Segment segment) throws IOException {
+    private List<BackupBlock> cutOut(Part earlier, SavedSegment segment) throws IOException {
         var blocks = new ArrayList<BackupBlock>();
         for (var around : earlier.blocksAround(part, segment).entrySet()) {
             Optional<List<Buffer>> dumped =
@@ -323,7 +324,8 @@ final class PartitionCopy {
         return BackupBlock.entriesIn(blocks) == segment.entries() ? blocks : List.of();
     }
 
-    private static List<Buffer> within(Segment segment, long firstOffset, List<Buffer> dumped) {
+    private static List<Buffer> within(
+            SavedSegment segment, long firstOffset, List<Buffer> dumped) {
         var kept = new ArrayList<Buffer>();
         long offset = firstOffset;
         for (Buffer entry : dumped) {
@@ -337,21 +339,21 @@ final class PartitionCopy {
         return kept;
     }
 
-    private boolean endsAtSameTime(Segment segment, List<BackupBlock> blocks) throws IOException {
+    private boolean endsAtSameTime(SavedSegment segment, List<BackupBlock> blocks)
+            throws IOException {
         BackupBlock last = blocks.get(blocks.size() - 1);
-        Long recorded = segment.json().getLong("newest_millis");
         return store.find(last)
                 .map(last::decode)
                 .map(dumped -> dumped.get(dumped.size() - 1))
                 .filter(entry -> !DumpedHoles.isHole(entry))
                 .map(entry -> entry.getLong(0))
-                .filter(millis -> millis.equals(recorded))
+                .filter(millis -> segment.loss().newestMillis().equals(Optional.of(millis)))
                 .isPresent();
     }
 
     /** Returns false if the cluster now has other entries in the place of a block. */
     boolean isStillInCluster(Part earlier) {
-        for (Segment segment : part.segments()) {
+        for (SavedSegment segment : part.segments()) {
             long from = comparedFrom(segment, earlier.sharedBlocks(part, segment));
             if (!compare(part, segment, from).allMatch(holds -> holds.orElse(true))) {
                 return false;
@@ -363,7 +365,7 @@ final class PartitionCopy {
     /** Copies the missing and damaged blocks of an earlier snapshot, where the cluster has them. */
     void repair(Part earlier) throws IOException {
         for (var found : candidates(earlier, Map.of())) {
-            Segment segment = found.getKey();
+            SavedSegment segment = found.getKey();
             for (var block : found.getValue().entrySet()) {
                 if (!store.has(block.getValue())
                         && !segment.isLost()
@@ -374,7 +376,7 @@ final class PartitionCopy {
         }
     }
 
-    private Optional<byte[]> repair(Segment segment, long offset, BackupBlock block)
+    private Optional<byte[]> repair(SavedSegment segment, long offset, BackupBlock block)
             throws IOException {
         Optional<byte[]> content = source.find(part, segment, offset, block);
         if (content.isPresent()) {

@@ -2,10 +2,10 @@ package io.walrus.cli.backup;
 
 import static io.walrus.cli.output.EntryWriter.countedInThousands;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.access.PolicyCalls;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.internal.Policy;
+import io.walrus.internal.backup.ClusterCatalog;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -40,8 +40,8 @@ final class PolicyCopy {
      * Returns the policy, if a reply to CATALOG says that there is one. It reads until two results
      * agree, because the pages of one read could have a new grant but miss its denial.
      */
-    Optional<Policy> read(JsonObject catalog, boolean withVerifiers) {
-        if (!catalog.getBoolean("policy", false)) {
+    Optional<Policy> read(ClusterCatalog catalog, boolean withVerifiers) {
+        if (!catalog.hasPolicy()) {
             return Optional.empty();
         }
         Policy before = calls.read(withVerifiers);
@@ -60,8 +60,8 @@ final class PolicyCopy {
      * Adds what the cluster lacks of a policy, and returns a report for the operator. A password or
      * quota that the cluster already has is newer than the snapshot, so it stays.
      */
-    String restore(Policy policy, JsonObject catalog) {
-        if (!BackupCalls.hasLevel(catalog, BackupCalls.SAFEGUARDS_LEVEL)) {
+    String restore(Policy policy, ClusterCatalog catalog) {
+        if (!catalog.hasLevel(BackupCalls.SAFEGUARDS_LEVEL)) {
             throw refused(
                     "they require feature level 10; upgrade all nodes, and run 'walrus cluster upgrade'");
         }

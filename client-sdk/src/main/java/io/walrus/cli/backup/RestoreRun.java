@@ -1,16 +1,19 @@
 package io.walrus.cli.backup;
 
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.backup.BackupManifest.Part;
-import io.walrus.cli.backup.BackupManifest.Segment;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.Progress;
 import io.walrus.internal.LoadBoundary;
+import io.walrus.internal.backup.ClusterCatalog;
+import io.walrus.internal.backup.ClusterSettings;
+import io.walrus.internal.backup.LoadReply;
+import io.walrus.internal.backup.RestoreRequest;
+import io.walrus.internal.backup.RestoreStep;
+import io.walrus.internal.backup.SavedSegment;
 import io.walrus.internal.wire.ErrorToken;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
@@ -18,7 +21,6 @@ import io.walrus.protocol.DumpedHoles;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.report.MetricsReport;
-import io.walrus.text.JsonText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -57,9 +59,6 @@ final class RestoreRun {
     /** How often a segment may have to start over, because its replicas changed or failed. */
     private static final int REWINDS_MAX = 10;
 
-    /** The key in a reply to CATALOG. An earlier release lacks it, and otherwise it may be null. */
-    private static final String RESTORING_TOPICS = "restoring_topics";
-
     /** Ends the id of a whole restore that has left out its snapshot's policy. */
     private static final String WITHOUT_POLICY = "/skip-access";
 
@@ -97,7 +96,7 @@ final class RestoreRun {
      */
     BackupManifest run(OptionalInt number, boolean skipsPolicy, boolean skipsSpaceCheck)
             throws IOException {
-        JsonObject catalog = calls.json(new BackupCommand.Catalog(0));
+        ClusterCatalog catalog = calls.catalogAfter(0);
         BackupManifest snapshot =
                 number.isPresent() ? directory.snapshot(number.getAsInt()) : choose(catalog);
         if (!topics.areIn(snapshot)) {
@@ -108,8 +107,8 @@ final class RestoreRun {
                             .formatted(snapshot.number(), lacking.first()));
         }
         restoreId = idOf(snapshot, skipsPolicy, catalog);
-        hasSafeguards = BackupCalls.hasLevel(catalog, BackupCalls.SAFEGUARDS_LEVEL);
-        allowsBoundaries = BackupCalls.hasLevel(catalog, BackupCalls.OWNERSHIP_LEVEL);
+        hasSafeguards = catalog.hasLevel(BackupCalls.SAFEGUARDS_LEVEL);
+        allowsBoundaries = catalog.hasLevel(BackupCalls.OWNERSHIP_LEVEL);
         checkTarget(catalog);
         BackupManifest selected = topics.select(snapshot);
         if (!skipsSpaceCheck) {
@@ -136,9 +135,9 @@ final class RestoreRun {
     }
 
     /** The id tells a resumed run whether the first one has stored the policy. */
-    private String idOf(BackupManifest snapshot, boolean skipsPolicy, JsonObject catalog) {
+    private String idOf(BackupManifest snapshot, boolean skipsPolicy, ClusterCatalog catalog) {
         String id = topics.restoreId(snapshot);
-        String pending = pendingIn(catalog).orElse("");
+        String pending = catalog.pendingRestore().orElse("");
         if (!topics.isWholeCluster() || snapshot.policy().isEmpty() || pending.equals(id)) {
             return id;
         }
@@ -150,26 +149,27 @@ final class RestoreRun {
     }
 
     /** Verifying may take hours, and a restore that was aborted meanwhile must not begin again. */
-    private void checkUnchanged(JsonObject before) {
-        Optional<String> pending = pendingIn(calls.json(new BackupCommand.Catalog(Long.MAX_VALUE)));
-        if (!pending.equals(pendingIn(before))) {
+    private void checkUnchanged(ClusterCatalog before) {
+        Optional<String> pending = calls.catalog().pendingRestore();
+        if (!pending.equals(before.pendingRestore())) {
             throw CliFailure.refused(
                     "another command has begun, aborted or finished a restore meanwhile, so nothing was changed");
         }
     }
 
     /** Returns a report for the operator. */
-    private String restorePolicy(BackupManifest snapshot, JsonObject catalog) {
+    private String restorePolicy(BackupManifest snapshot, ClusterCatalog catalog) {
         if (!topics.isWholeCluster() || restoreId.endsWith(WITHOUT_POLICY)) {
             return PolicyCopy.SKIPPED;
         }
-        if (pendingIn(catalog).isPresent()) {
+        if (catalog.pendingRestore().isPresent()) {
             return PolicyCopy.RESUMED;
         }
         // A restore that cannot begin must leave no policy. Version 0.4.0 does not know this step.
         Reply reply =
                 calls.ask(
-                        step("check", beginning(snapshot, catalog)), Set.of(ErrorCode.BAD_REQUEST));
+                        request(new RestoreStep.Check(beginning(snapshot, catalog))),
+                        Set.of(ErrorCode.BAD_REQUEST));
         if (reply instanceof Reply.Err err && !ErrorToken.isReleasedUnknownStep(err.message())) {
             throw ServerConnection.refused(err);
         }
@@ -178,30 +178,24 @@ final class RestoreRun {
 
     /** Abandons the unfinished restore, and returns whether there was one. */
     static boolean abort(BackupCalls calls) {
-        JsonObject catalog = calls.json(new BackupCommand.Catalog(Long.MAX_VALUE));
-        Optional<String> pending = pendingIn(catalog);
-        if (pending.isPresent() && !catalog.containsKey(RESTORING_TOPICS)) {
+        ClusterCatalog catalog = calls.catalog();
+        Optional<String> pending = catalog.pendingRestore();
+        if (pending.isPresent() && !catalog.hasExtendedRestores()) {
             throw CliFailure.refused(
                     "a node runs an earlier release, which cannot abort a restore; upgrade all nodes, or start them again with empty data directories");
         }
-        pending.ifPresent(id -> calls.call(step(id, "abort", new JsonObject())));
+        pending.ifPresent(
+                id -> calls.call(new RestoreRequest(id, new RestoreStep.Abort()).toCommand()));
         return pending.isPresent();
-    }
-
-    private static Optional<String> pendingIn(JsonObject catalog) {
-        return Optional.ofNullable(catalog.getString("restoring"))
-                .or(
-                        () ->
-                                Optional.ofNullable(catalog.getJsonObject(RESTORING_TOPICS))
-                                        .map(pending -> pending.getString("backup")));
     }
 
     /**
      * Returns the snapshot of the unfinished restore, since a backup may have run in the meantime.
      * Otherwise it returns the newest that has the topics, but never skips a damaged one.
      */
-    private BackupManifest choose(JsonObject catalog) throws IOException {
-        Optional<String> pending = pendingIn(catalog).map(id -> id.replace(WITHOUT_POLICY, ""));
+    private BackupManifest choose(ClusterCatalog catalog) throws IOException {
+        Optional<String> pending =
+                catalog.pendingRestore().map(id -> id.replace(WITHOUT_POLICY, ""));
         if (pending.isPresent()) {
             Optional<BackupManifest> resumed =
                     directory.newest(one -> topics.restoreId(one).equals(pending.get()));
@@ -224,14 +218,14 @@ final class RestoreRun {
                         .formatted(String.join(" and ", topics.names().keySet()), directory));
     }
 
-    private void checkTarget(JsonObject catalog) {
-        JsonArray existing = catalog.getJsonArray("partitions");
+    private void checkTarget(ClusterCatalog catalog) {
+        List<ClusterCatalog.Listed> existing = catalog.partitions();
         if (topics.isWholeCluster() && !existing.isEmpty()) {
             throw CliFailure.refused(
                     "a restore requires a cluster without topics, but this one has the topic %s; nothing was changed. To add single topics to this cluster, use --topic"
-                            .formatted(existing.getJsonObject(0).getString("name")));
+                            .formatted(existing.get(0).name()));
         }
-        Optional<String> pending = pendingIn(catalog);
+        Optional<String> pending = catalog.pendingRestore();
         if (pending.isPresent() && !pending.get().equals(restoreId)) {
             throw CliFailure.refused(
                     "the cluster has an unfinished restore of another backup or of other topics; resume it with its own command, or abandon it with 'walrus restore --abort'");
@@ -239,12 +233,12 @@ final class RestoreRun {
         if (pending.isPresent()) {
             streams.err().println("Resuming the unfinished restore.");
         }
-        if (!topics.isWholeCluster() && !catalog.containsKey(RESTORING_TOPICS)) {
+        if (!topics.isWholeCluster() && !catalog.hasExtendedRestores()) {
             throw CliFailure.refused(
                     "a node runs an earlier release, which cannot restore single topics; upgrade all nodes of the cluster");
         }
-        for (JsonObject partition : calls.partitions()) {
-            String name = partition.getString("name");
+        for (ClusterCatalog.Listed partition : calls.partitions()) {
+            String name = partition.name();
             if (topics.names().containsValue(name)) {
                 throw CliFailure.refused(
                         "the cluster already has the topic %s, so nothing was changed; restore it under another name with --as, or delete it first"
@@ -253,53 +247,56 @@ final class RestoreRun {
         }
     }
 
-    /** Returns the fields of the step that begins the restore. */
-    private JsonObject beginning(BackupManifest selected, JsonObject target) {
-        var fields = JsonObject.of("partitions", selected.partitions().size());
-        if (selected.partitions().stream().anyMatch(Part::isCompacted)) {
+    private static RestoreStep.Begin beginning(BackupManifest snapshot, ClusterCatalog target) {
+        return new RestoreStep.Begin(
+                Optional.of(snapshot.partitions().size()),
+                featuresOf(snapshot, target),
+                snapshot.cluster());
+    }
+
+    /** Fails the command if the node is too old to check these features itself. */
+    private static RestoreStep.Features featuresOf(BackupManifest selected, ClusterCatalog target) {
+        boolean isCompacted = selected.partitions().stream().anyMatch(Part::isCompacted);
+        if (isCompacted) {
             checkCanRestore("compacted topics", target);
-            fields.put("compacted", true);
         }
         if (selected.hasTransactions()) {
             checkCanRestore("transactions", target);
-            fields.put("transactions", true);
         }
-        return topics.isWholeCluster()
-                ? fields.put("cluster", selected.cluster())
-                : fields.put("topics", new JsonArray(List.copyOf(topics.names().values())));
+        return new RestoreStep.Features(isCompacted, selected.hasTransactions());
     }
 
     /** Returns the partitions with the names and ids that they get in the cluster. */
-    private List<Part> begin(BackupManifest selected, JsonObject target) {
-        JsonObject fields = beginning(selected, target);
+    private List<Part> begin(BackupManifest selected, ClusterCatalog target) {
+        List<Part> parts = selected.partitions();
         if (topics.isWholeCluster()) {
-            calls.call(step("begin", fields));
-            return selected.partitions();
+            calls.call(request(beginning(selected, target)));
+            return parts;
         }
-        calls.call(step("begin-topics", fields));
-        JsonObject catalog = calls.json(new BackupCommand.Catalog(Long.MAX_VALUE));
-        if (!pendingIn(catalog).equals(Optional.of(restoreId))) {
+        List<String> names = List.copyOf(topics.names().values());
+        var step = new RestoreStep.BeginTopics(parts.size(), featuresOf(selected, target), names);
+        calls.call(request(step));
+        Optional<Long> firstId = calls.catalog().firstIdOf(restoreId);
+        if (firstId.isEmpty()) {
             throw CliFailure.refused("another command has aborted or finished this restore");
         }
-        return topics.renamed(
-                selected.partitions(), catalog.getJsonObject(RESTORING_TOPICS).getLong("first_id"));
+        return topics.renamed(parts, firstId.get());
     }
 
-    private static void checkCanRestore(String what, JsonObject target) {
-        if (!target.containsKey(RESTORING_TOPICS)) {
+    private static void checkCanRestore(String what, ClusterCatalog target) {
+        if (!target.hasExtendedRestores()) {
             throw CliFailure.refused(
                     "a node runs an earlier release, which cannot restore %s; upgrade all nodes, and run 'walrus cluster upgrade'"
                             .formatted(what));
         }
     }
 
-    private void checkSpace(BackupManifest selected, JsonObject catalog) throws IOException {
-        JsonObject defaults =
-                topics.isWholeCluster() ? selected.cluster() : catalog.getJsonObject("cluster");
+    private void checkSpace(BackupManifest selected, ClusterCatalog catalog) throws IOException {
+        ClusterSettings defaults = topics.isWholeCluster() ? selected.cluster() : catalog.cluster();
         MetricsReport cluster =
                 ServerConnection.report(calls.call(new Command.Metrics()), MetricsReport.class);
-        new RestoreSpace(store, selected.partitions(), defaults.getInteger("replicas"))
-                .check(cluster, pendingIn(catalog).isPresent());
+        new RestoreSpace(store, selected.partitions(), defaults.replicas())
+                .check(cluster, catalog.pendingRestore().isPresent());
     }
 
     private void checkFits(int entryBytes) {
@@ -310,17 +307,12 @@ final class RestoreRun {
         }
     }
 
-    private BackupCommand.Restore step(String step, JsonObject fields) {
-        return step(restoreId, step, fields);
-    }
-
-    private static BackupCommand.Restore step(String id, String step, JsonObject fields) {
-        return new BackupCommand.Restore(
-                JsonText.toBuffer(fields.put("step", step).put("backup", id)));
+    private BackupCommand.Restore request(RestoreStep step) {
+        return new RestoreRequest(restoreId, step).toCommand();
     }
 
     private void loadAll(List<Part> parts) throws IOException {
-        List<Map.Entry<Part, Segment>> segments =
+        List<Map.Entry<Part, SavedSegment>> segments =
                 parts.stream()
                         .flatMap(
                                 part ->
@@ -349,13 +341,13 @@ final class RestoreRun {
     /** Sends one segment to the nodes, on one thread at a time. */
     private final class SegmentLoad implements RestoreRounds.Target {
         private final Part part;
-        private final Segment segment;
+        private final SavedSegment segment;
         private final Progress progress;
         private final NavigableMap<Long, BackupBlock> blocks;
         private long offset;
         private int rewinds;
 
-        SegmentLoad(Part part, Segment segment, Progress progress) {
+        SegmentLoad(Part part, SavedSegment segment, Progress progress) {
             this.part = part;
             this.segment = segment;
             this.progress = progress;
@@ -391,8 +383,9 @@ final class RestoreRun {
                                 segment.count(),
                                 offset,
                                 reader.batchAt(offset));
-                JsonObject reply = send(load.inForm(segment.generation(), compresses));
-                long stored = reply.getLong("stored");
+                Reply sent = send(load.inForm(segment.generation(), compresses));
+                LoadReply reply = BackupCalls.read(sent, LoadReply.class);
+                long stored = reply.stored();
                 if (stored > segment.count() || (stored <= offset && ++rewinds > REWINDS_MAX)) {
                     throw CliFailure.refused(
                             "expected the nodes to store %d entries of %s, but they have %d; check 'walrus cluster health'"
@@ -400,14 +393,14 @@ final class RestoreRun {
                 }
                 progress.step(stored - offset);
                 offset = stored;
-                segment.json()
-                        .put("holders", reply.getJsonArray("holders"))
-                        .put("size", reply.getJsonObject("size"));
+                if (stored == segment.count()) {
+                    part.update(segment.loadedAs(reply));
+                }
             }
         }
     }
 
-    private boolean compresses(Part part, Segment segment) {
+    private boolean compresses(Part part, SavedSegment segment) {
         if (!hasSafeguards) {
             return segment.isCompacted();
         }
@@ -423,7 +416,7 @@ final class RestoreRun {
     /**
      * Returns the offsets that get a {@link LoadBoundary}. If any does, so does each block's end.
      */
-    private NavigableSet<Long> boundariesOf(Part part, Segment segment) {
+    private NavigableSet<Long> boundariesOf(Part part, SavedSegment segment) {
         // A large segment whose size on the nodes is unknown may have had compressed batches.
         long bytes = part.blocksOf(segment).stream().mapToLong(BackupBlock::bytes).sum();
         boolean isPresumed = bytes >= PartitionCopy.MEASURED_BYTES_MIN && compresses(part, segment);
@@ -434,12 +427,12 @@ final class RestoreRun {
     }
 
     /** A few of the largest entries at once would exceed what a client may have in flight. */
-    private JsonObject send(BackupCommand load) {
+    private Reply send(BackupCommand load) {
         if (load.entryBytes() <= limit.bytesMax()) {
-            return calls.json(load);
+            return calls.call(load);
         }
         synchronized (largeLoads) {
-            return calls.json(load);
+            return calls.call(load);
         }
     }
 
@@ -500,25 +493,20 @@ final class RestoreRun {
      * Each step starts with the last segment of the one before, which that step may have left open.
      */
     private void stage(Part part) {
-        List<Segment> segments = part.segments();
-        long baseOffset = part.snapshot().getLong("base_offset");
+        List<SavedSegment> segments = part.segments();
+        long baseOffset = part.baseOffset();
         for (int from = 0; from < segments.size(); ) {
             int count = countToStage(segments.subList(from, segments.size()));
-            List<Segment> some =
+            List<SavedSegment> some =
                     segments.subList(from, Math.min(segments.size(), from + count + 1));
-            JsonObject snapshot =
-                    new JsonObject(new LinkedHashMap<>(part.snapshot().getMap()))
-                            .put("base_offset", baseOffset)
-                            .put(
-                                    "segments",
-                                    new JsonArray(some.stream().map(Segment::json).toList()));
-            calls.call(step("stage", JsonObject.of("snapshot", snapshot)));
-            baseOffset += some.stream().limit(count).mapToLong(Segment::count).sum();
+            calls.call(
+                    request(new RestoreStep.Stage(part.snapshot().withSegments(baseOffset, some))));
+            baseOffset += some.stream().limit(count).mapToLong(SavedSegment::count).sum();
             from += count;
         }
     }
 
-    private static int countToStage(List<Segment> rest) {
+    private static int countToStage(List<SavedSegment> rest) {
         int count = 0;
         for (int parts = 0;
                 count < Math.min(rest.size(), STAGED_SEGMENTS_MAX) && parts < STAGED_PARTS_MAX;
@@ -546,9 +534,7 @@ final class RestoreRun {
                         .count();
         Reply reply =
                 calls.ask(
-                        step(
-                                "finish",
-                                JsonObject.of("partitions", parts.size(), "lost_segments", lost)),
+                        request(new RestoreStep.Finish(parts.size(), Math.toIntExact(lost))),
                         Set.of(ErrorCode.BAD_REQUEST));
         if (reply instanceof Reply.Err err && !isPublished(parts)) {
             throw ServerConnection.refused(err);
@@ -558,10 +544,7 @@ final class RestoreRun {
     /** A restore that is no longer pending may also have been aborted. */
     private boolean isPublished(List<Part> parts) {
         long firstId = parts.stream().mapToLong(Part::id).min().orElse(Long.MAX_VALUE);
-        JsonObject catalog = calls.json(new BackupCommand.Catalog(firstId - 1));
-        JsonArray found = catalog.getJsonArray("partitions");
-        return parts.isEmpty()
-                ? pendingIn(catalog).isEmpty()
-                : !found.isEmpty() && found.getJsonObject(0).getLong("id") == firstId;
+        ClusterCatalog catalog = calls.catalogAfter(firstId - 1);
+        return parts.isEmpty() ? catalog.pendingRestore().isEmpty() : catalog.startsWith(firstId);
     }
 }

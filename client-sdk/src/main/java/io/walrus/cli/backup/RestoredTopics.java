@@ -1,9 +1,10 @@
 package io.walrus.cli.backup;
 
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.backup.BackupManifest.Part;
 import io.walrus.internal.RenamedGroup;
+import io.walrus.internal.backup.SavedPartition;
+import io.walrus.internal.backup.SavedSegment;
 import io.walrus.protocol.EntriesDigest;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Retention;
@@ -89,20 +90,20 @@ record RestoredTopics(SortedMap<String, String> names, boolean keepsAll) {
                                                     Objects.requireNonNull(
                                                             ids.get(group.partitionId()))))
                             .orElseGet(() -> newName(part));
-            JsonObject snapshot =
-                    part.snapshot().copy().put("name", name).put("id", ids.get(part.id()));
-            if (withNewName.contains(part.id())) {
-                snapshot.put("renamed", true);
-            } else if (part.group()
-                    .filter(it -> withNewName.contains(it.partitionId()))
-                    .isPresent()) {
-                snapshot.getJsonObject("settings")
-                        .getJsonObject("configs")
-                        .put(RenamedGroup.LAST_SEGMENT, Integer.toString(lastWritten(part)));
+            SavedPartition.Settings settings = part.snapshot().settings();
+            if (part.group().filter(it -> withNewName.contains(it.partitionId())).isPresent()) {
+                settings =
+                        settings.withConfig(
+                                RenamedGroup.LAST_SEGMENT, Integer.toString(lastWritten(part)));
             }
             if (keepsAll && !part.isInternal()) {
-                snapshot.getJsonObject("settings").put("retention", Retention.EVERYTHING.word());
+                settings = settings.withRetention(Retention.EVERYTHING.word());
             }
+            long id = Objects.requireNonNull(ids.get(part.id()));
+            SavedPartition snapshot =
+                    part.snapshot()
+                            .withIdentity(name, id, withNewName.contains(part.id()))
+                            .withTopic(part.snapshot().partitions(), settings);
             renamed.add(new Part(snapshot, part.blocks()));
         }
         return renamed;
@@ -111,7 +112,7 @@ record RestoredTopics(SortedMap<String, String> names, boolean keepsAll) {
     private static int lastWritten(Part part) {
         return part.segments().stream()
                 .filter(segment -> segment.count() > 0)
-                .mapToInt(BackupManifest.Segment::number)
+                .mapToInt(SavedSegment::number)
                 .max()
                 .orElse(0);
     }

@@ -2,7 +2,7 @@ package io.walrus.cli.backup;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.backup.BackupManifest.Part;
-import io.walrus.cli.backup.BackupManifest.Segment;
+import io.walrus.internal.backup.SavedSegment;
 import io.walrus.protocol.DumpedHoles;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,14 +21,14 @@ final class SegmentDump {
 
     private final BackupSource source;
     private final Part part;
-    private final Segment segment;
+    private final SavedSegment segment;
 
     /** The rest of the last reply, which starts at {@link #offset}. */
     private final Deque<Buffer> unread = new ArrayDeque<>();
 
     private long offset;
 
-    SegmentDump(BackupSource source, Part part, Segment segment) {
+    SegmentDump(BackupSource source, Part part, SavedSegment segment) {
         this.source = source;
         this.part = part;
         this.segment = segment;

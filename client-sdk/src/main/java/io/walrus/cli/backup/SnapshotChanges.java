@@ -1,9 +1,8 @@
 package io.walrus.cli.backup;
 
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.backup.BackupManifest.Part;
-import io.walrus.cli.backup.BackupManifest.Segment;
 import io.walrus.cli.output.EntryWriter;
+import io.walrus.internal.backup.SavedSegment;
 import io.walrus.protocol.Partition;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,13 +62,13 @@ final class SnapshotChanges {
     }
 
     private static void addEntries(Part old, Part now, List<String> losses) {
-        var kept = new TreeMap<Integer, Segment>();
+        var kept = new TreeMap<Integer, SavedSegment>();
         now.segments().forEach(segment -> kept.put(segment.number(), segment));
         long differing = 0;
-        long end = old.snapshot().getLong("base_offset");
-        for (Segment segment : old.segments()) {
+        long end = old.baseOffset();
+        for (SavedSegment segment : old.segments()) {
             end += segment.count();
-            Map.Entry<Integer, Segment> holder = kept.floorEntry(segment.number());
+            Map.Entry<Integer, SavedSegment> holder = kept.floorEntry(segment.number());
             if (holder != null && !isCompactionOf(holder.getValue(), segment)) {
                 differing +=
                         BackupBlock.entriesIn(old.blocksOf(segment))
@@ -81,8 +80,8 @@ final class SnapshotChanges {
                                 .subMap(segment.number(), segment.number() + segment.parts())
                                 .values()
                                 .stream()
-                                .filter(Segment::isLost)
-                                .mapToLong(Segment::entries)
+                                .filter(SavedSegment::isLost)
+                                .mapToLong(SavedSegment::entries)
                                 .sum();
             }
         }
@@ -92,8 +91,7 @@ final class SnapshotChanges {
                             .formatted(EntryWriter.counted(differing), old.name()));
         }
         long trimmed =
-                Math.min(end, trimOffset(now))
-                        - Math.max(old.snapshot().getLong("base_offset"), trimOffset(old));
+                Math.min(end, now.trimOffset()) - Math.max(old.baseOffset(), old.trimOffset());
         if (trimmed > 0) {
             losses.add(
                     "%s of %s, which a trim or purge has removed"
@@ -101,11 +99,7 @@ final class SnapshotChanges {
         }
     }
 
-    private static boolean isCompactionOf(Segment now, Segment old) {
+    private static boolean isCompactionOf(SavedSegment now, SavedSegment old) {
         return now.generation() > old.generation() && !now.isLost();
-    }
-
-    private static long trimOffset(Part part) {
-        return part.snapshot().getJsonObject("trim", JsonObject.of()).getLong("topic_offset", 0L);
     }
 }

@@ -51,6 +51,7 @@ final class ModuleMap {
             internal.wire           :
             protocol                : internal.wire
             report                  : internal protocol
+            internal.backup         : internal protocol report
             client                  : internal internal.wire protocol report
             client.bus              : client internal protocol report
             client.micrometer       : client protocol report
@@ -60,7 +61,7 @@ final class ModuleMap {
             cli.input               : cli.output protocol report
             cli.connection          : cli cli.input cli.output client internal internal.store protocol report
             cli.command             : cli cli.connection cli.input cli.output client internal protocol report
-            cli.backup              : cli cli.access cli.command cli.connection cli.input cli.output client internal internal.store internal.wire protocol report
+            cli.backup              : cli cli.access cli.command cli.connection cli.input cli.output client internal internal.backup internal.store internal.wire protocol report
             cli.access              : cli cli.command cli.connection cli.output internal protocol report
             cli.cursor              : cli.command cli.connection cli.input cli.output client protocol report
             cli.group               : cli.command cli.connection cli.input cli.output client internal protocol report
@@ -94,7 +95,7 @@ final class ModuleMap {
             node.storage            : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.read node.storage.remote node.storage.write node.task protocol wal
             node.peer               : client metadata metadata.raft.transport node.task protocol report
             node.segment            : internal.wire metadata metadata.lease node.storage.* node.task protocol report wal
-            node.segment.read       : internal internal.wire metadata metadata.lease node.peer node.segment node.storage.* node.task protocol report
+            node.segment.read       : internal internal.backup internal.wire metadata metadata.lease node.peer node.segment node.storage.* node.task protocol report
             node.segment.replica    : internal metadata metadata.lease node.peer node.segment node.storage.* node.task protocol report wal
             node.segment.scrub      : metadata metadata.lease node.segment node.segment.replica node.segment.tiering node.storage.* node.task protocol report wal
             node.segment.retention  : metadata metadata.lease node.peer node.segment node.segment.read node.storage.* node.task protocol report
@@ -108,7 +109,7 @@ final class ModuleMap {
             node.operation.transaction.participant : metadata node.segment node.storage.* node.task protocol report
             node.operation.append   : metadata metadata.lease node.operation.transaction.participant node.operation.upgrade node.peer node.routing node.routing.wait node.segment node.segment.read node.storage.* node.task protocol report
             node.operation.cursor   : metadata node.operation.coordinator node.operation.plane node.operation.topic node.operation.upgrade node.routing node.segment node.segment.read node.segment.replica node.storage.* node.task protocol report
-            node.operation.backup   : metadata metadata.lease node.operation.append node.operation.cursor node.operation.upgrade node.peer node.segment node.segment.read node.segment.replica node.storage.* node.task protocol report
+            node.operation.backup   : internal internal.backup metadata metadata.lease node.operation.append node.operation.cursor node.operation.upgrade node.peer node.segment node.segment.read node.segment.replica node.storage.* node.task protocol report
             node.operation.coordinator : metadata metadata.lease node.operation.append node.operation.topic node.routing node.segment node.segment.read node.storage.* node.task protocol report
             node.operation.kafkagroup : internal metadata node.operation.coordinator node.operation.transaction.participant node.operation.upgrade node.segment node.storage.* node.task protocol report
             node.operation.group    : client internal internal.wire metadata node.operation.append node.operation.coordinator node.operation.topic node.operation.transaction.participant node.routing node.segment node.segment.read node.storage.* node.task protocol report
@@ -122,10 +123,10 @@ final class ModuleMap {
             node.observe.metrics    : client metadata metadata.raft node.observe.event node.observe.health node.observe.status node.operation.group node.operation.transaction node.security node.segment.compaction node.segment.scrub node.storage.* node.task protocol report wal
             node.observe.report     : client metadata metadata.raft node.observe node.observe.health node.observe.status node.storage.* node.task protocol report wal
             node.observe.page       : client metadata metadata.raft node.observe node.observe.event node.observe.health node.observe.metrics node.observe.report node.observe.status node.operation.coordinator node.operation.group node.operation.kafkagroup node.operation.plane node.operation.transaction node.operation.transaction.participant node.routing node.security.access node.segment node.segment.read node.storage.* node.task protocol report wal
-            node.adapter.verb       : client internal metadata metadata.lease node.operation.append node.operation.backup node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.plane node.operation.routed node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.upgrade node.peer node.routing node.routing.wait node.segment node.segment.read node.segment.replica node.segment.retention node.segment.scrub node.segment.tiering node.storage.* node.task protocol report
+            node.adapter.verb       : client internal internal.backup metadata metadata.lease node.operation.append node.operation.backup node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.plane node.operation.routed node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.upgrade node.peer node.routing node.routing.wait node.segment node.segment.read node.segment.replica node.segment.retention node.segment.scrub node.segment.tiering node.storage.* node.task protocol report
             node.adapter.membership : internal.wire metadata metadata.lease metadata.raft node.adapter.verb node.operation.upgrade node.segment node.segment.replica node.storage node.storage.format node.storage.read node.task protocol report
             node.adapter.console    : client internal metadata node.observe.* node.operation.plane node.operation.transaction.participant node.options node.routing node.security.access node.segment node.storage.* node.task protocol report
-            node.adapter.tcp        : client internal metadata node.adapter.membership node.adapter.verb node.observe.* node.operation.access node.operation.append node.operation.plane node.operation.topic node.options node.peer node.routing node.security.access node.segment node.storage.* node.task protocol report
+            node.adapter.tcp        : client internal internal.backup metadata node.adapter.membership node.adapter.verb node.observe.* node.operation.access node.operation.append node.operation.plane node.operation.topic node.options node.peer node.routing node.security.access node.segment node.storage.* node.task protocol report
             node.adapter.spi        : metadata metadata.lease metadata.raft node.adapter.tcp node.observe.* node.operation.append node.operation.kafkagroup node.operation.plane node.operation.topic node.operation.transaction node.routing node.routing.wait node.security.access node.segment node.segment.read node.segment.retention node.storage.* node.task
             node.adapter.kafka.api  : internal metadata metadata.lease metadata.raft node.adapter.spi node.operation.coordinator node.operation.kafkagroup node.operation.plane node.operation.transaction node.security.access node.storage.* node.task protocol report
             node.adapter.kafka.data : client internal metadata node.adapter.kafka.api node.adapter.spi node.operation.append node.operation.group node.operation.plane node.operation.transaction node.operation.transaction.participant node.routing node.routing.wait node.security.access node.segment node.segment.read node.storage.* node.task protocol report
@@ -141,7 +142,7 @@ final class ModuleMap {
             node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.adapter.tcp node.assembly node.observe.* node.storage.* node.task wal
             node.command.demo       : client metadata.raft protocol report
             node.command.doctor     : internal internal.store node.observe.* node.storage.* node.task wal
-            node.command.store      : cli cli.command cli.connection cli.output client internal internal.store metadata node.operation.backup node.segment.tiering node.storage.read node.storage.remote protocol report
+            node.command.store      : cli cli.command cli.connection cli.output client internal internal.backup internal.store metadata node.operation.backup node.segment.tiering node.storage.read node.storage.remote protocol report
             node.command            : cli cli.cluster cli.command internal metadata metadata.codec metadata.raft node node.adapter.spi node.command.demo node.command.doctor node.command.store node.observe.* node.options node.security node.security.access node.storage.* node.storage.directory node.task node.task.logging protocol report wal wal.thread wal.tool
             node.NodeMain           : cli node.assembly node.command node.task.logging
             node.junit              : client node

@@ -11,6 +11,7 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GiveUpSegment;
 import io.walrus.metadata.SegmentId;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -317,6 +318,65 @@ final class ScriptedBackupsTest {
                 .filteredOn(segment -> segment.isLost(state) && !segment.isSealedEmpty())
                 .singleElement()
                 .matches(segment -> !segment.isGivenUp());
+    }
+
+    @Test
+    void keysOfANewerNodePassThroughBothCommands() {
+        run(this::restoreWithNewerKeys);
+    }
+
+    private void restoreWithNewerKeys(Script script) {
+        script.append(List.of("x".repeat(20_000)));
+        var steps = new ArrayList<String>();
+        Function<Command, Future<Reply>> newer =
+                withReplies(
+                        script,
+                        "\"(epoch_floor|base_offset|reads|epoch|store)\":",
+                        "\"new_$1\":1,$0");
+        Function<Command, Future<Reply>> observed =
+                command -> {
+                    if (command instanceof BackupCommand.Restore restore) {
+                        steps.add(restore.step().toString());
+                    }
+                    return newer.apply(command);
+                };
+        assertThat(backUp(script, newer).messages()).isEmpty();
+        script.clients.insist(new Command.Delete(TOPIC));
+
+        for (Map<String, String> names : List.of(Map.<String, String>of(), Map.of(TOPIC, "copy"))) {
+            steps.clear();
+            var restore =
+                    BlockingClient.start(
+                            script.clients, observed, link -> commands().restore(link, 1, names));
+
+            assertThat(script.clients.await(restore).messages()).isEmpty();
+            assertThat(steps.toString())
+                    .contains("new_base_offset", "new_reads", "\"new_epoch\"", "new_store")
+                    .contains(names.isEmpty() ? "new_epoch_floor" : "renamed");
+        }
+    }
+
+    @Test
+    void replyWithoutACountMakesNoSnapshot() {
+        run(
+                script -> {
+                    script.append(List.of("a"));
+
+                    Result result = backUp(script, withReplies(script, ",\"count\":1", ""));
+
+                    assertThat(result.isDone()).isFalse();
+                    assertThat(result.messages()).contains("the key 'count' is missing");
+                });
+    }
+
+    private static Function<Command, Future<Reply>> withReplies(
+            Script script, String pattern, String replacement) {
+        Function<Reply, Reply> change =
+                reply ->
+                        reply instanceof Reply.Json json
+                                ? new Reply.Json(json.text().replaceAll(pattern, replacement))
+                                : reply;
+        return command -> script.clients.connect().send(command).map(change);
     }
 
     private static void run(Consumer<Script> steps) {

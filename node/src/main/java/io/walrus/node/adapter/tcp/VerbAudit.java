@@ -2,8 +2,8 @@ package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonObject;
 import io.walrus.internal.OffsetsChange;
+import io.walrus.internal.backup.RestoreRequest;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.AuditLog;
 import io.walrus.protocol.BackupCommand;
@@ -12,14 +12,10 @@ import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.KafkaCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
-import io.walrus.text.JsonText;
 import java.util.Collections;
 import java.util.EnumSet;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Writes the destructive requests of the native protocol to the audit log. */
 final class VerbAudit {
@@ -84,7 +80,7 @@ final class VerbAudit {
     private static Optional<String> actionOf(Command command) {
         try {
             if (command instanceof BackupCommand.Restore restore) {
-                return stepOf(JsonText.parseObject(restore.step()));
+                return RestoreRequest.describe(restore.step());
             }
             if (command instanceof KafkaCommand.KafkaOffsets offsets) {
                 return Optional.of(textOf(OffsetsChange.of(offsets)));
@@ -95,18 +91,6 @@ final class VerbAudit {
         Buffer frame = Buffer.buffer();
         CommandWriter.append(frame, command);
         return Optional.of(frame.getString(Integer.BYTES, frame.length()));
-    }
-
-    /** A restore stages each partition, which has no effect until it finishes. */
-    private static Optional<String> stepOf(JsonObject step) {
-        return "stage".equals(step.getValue("step"))
-                ? Optional.empty()
-                : Optional.of(
-                        Stream.of("step", "backup", "topics")
-                                .map(step::getValue)
-                                .filter(Objects::nonNull)
-                                .map(String::valueOf)
-                                .collect(Collectors.joining(" ", "RESTORE ", "")));
     }
 
     private static String textOf(OffsetsChange change) {

@@ -1,6 +1,6 @@
 package io.walrus.node.adapter.verb;
 
-import io.vertx.core.json.JsonObject;
+import io.walrus.internal.backup.DigestReply;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.backup.BackupPauses;
 import io.walrus.node.operation.backup.BackupReads;
@@ -19,6 +19,9 @@ import java.util.function.Function;
 
 /** Routes the requests of a backup to a node that can answer them. */
 public final class BackupHandlers implements VerbTable.Feature {
+
+    /** A command only compares two replies, and never reads the mark. */
+    private record PauseReply(Optional<List<Long>> mark) {}
 
     private final BackupReads backups;
     private final SegmentDumps dumps;
@@ -87,11 +90,7 @@ public final class BackupHandlers implements VerbTable.Feature {
                         pause.owner(),
                         pause.pause().millis(),
                         call.isForwarded());
-        call.completeWith(json(paused.thenApply(BackupHandlers::markOf)));
-    }
-
-    private static JsonObject markOf(Optional<List<Long>> mark) {
-        return mark.isPresent() ? JsonObject.of("mark", mark.get()) : new JsonObject();
+        call.completeWith(json(paused.thenApply(PauseReply::new)));
     }
 
     void dump(TopicMetadata topic, BackupCommand.Dump dump, Call<Reply> call) {
@@ -143,7 +142,7 @@ public final class BackupHandlers implements VerbTable.Feature {
                 .thenApply(dumped -> dumped.map(encoder).orElse(Reply.empty()));
     }
 
-    private CompletionStage<JsonObject> hash(
+    private CompletionStage<DigestReply> hash(
             StoredSegment segment, BackupCommand.Digest range, Call<?> call) {
         return dumps.digest(
                         segment,
@@ -151,7 +150,7 @@ public final class BackupHandlers implements VerbTable.Feature {
                         range.count(),
                         call.isForwarded(),
                         call.requester())
-                .thenApply(digest -> JsonObject.of("sha256", digest));
+                .thenApply(DigestReply::new);
     }
 
     private CompletionStage<Reply> load(
@@ -167,10 +166,10 @@ public final class BackupHandlers implements VerbTable.Feature {
                         load.total(),
                         load.offset(),
                         load.entries());
-        return json(restores.load(piece, isPeer).thenApply(Restores.Loaded::toJson));
+        return json(restores.load(piece, isPeer));
     }
 
-    private static CompletionStage<Reply> json(CompletionStage<JsonObject> value) {
-        return value.thenApply(ReplyCodecs::json);
+    private static CompletionStage<Reply> json(CompletionStage<? extends Record> value) {
+        return value.thenApply(ReplyCodecs::report);
     }
 }

@@ -1,10 +1,11 @@
 package io.walrus.node.command.store;
 
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.ExitCode;
+import io.walrus.internal.backup.ClusterCatalog;
+import io.walrus.internal.backup.RestoreRequest;
+import io.walrus.internal.backup.RestoreStep;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.node.storage.remote.AttachedStores;
 import io.walrus.node.storage.remote.PartitionCatalog;
@@ -13,7 +14,6 @@ import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
-import io.walrus.text.JsonText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -56,14 +56,13 @@ public final class AttachRun {
     /** Blocks until the topics exist, or fails the command. */
     public void run() {
         checkAccess();
-        if (pending().isPresent()) {
-            call(step("abort", new JsonObject()));
+        if (firstReservedId().isPresent()) {
+            call(request(new RestoreStep.Abort()));
         }
         begin();
         long firstId =
-                pending()
-                        .orElseThrow(() -> refused("another command has aborted this one"))
-                        .getLong("first_id");
+                firstReservedId()
+                        .orElseThrow(() -> refused("another command has aborted this one"));
         try {
             for (int at = 0; at < partitions.size(); at++) {
                 stage(partitions.get(at), firstId + at);
@@ -93,19 +92,12 @@ public final class AttachRun {
         } catch (IllegalArgumentException invalid) {
             throw refused(String.valueOf(invalid.getMessage()));
         }
-        call(step("reach", JsonObject.of("keys", new JsonArray(List.copyOf(samples.values())))));
+        call(request(new RestoreStep.Reach(List.copyOf(samples.values()))));
     }
 
     private void begin() {
-        Reply reply =
-                cluster.apply(
-                        step(
-                                "begin-topics",
-                                JsonObject.of(
-                                        "topics",
-                                        new JsonArray(names),
-                                        "partitions",
-                                        partitions.size())));
+        var step = new RestoreStep.BeginTopics(partitions.size(), RestoreStep.Features.NONE, names);
+        Reply reply = cluster.apply(request(step));
         if (reply instanceof Reply.Err err) {
             String advice =
                     err.code() == ErrorCode.BAD_REQUEST
@@ -125,14 +117,8 @@ public final class AttachRun {
                 weight += weightOf(rows.get(end));
             }
             try {
-                call(
-                        step(
-                                "attach",
-                                JsonObject.of(
-                                        "id",
-                                        partitionId,
-                                        "catalog",
-                                        partition.withRows(rows.subList(first, end)).encode())));
+                byte[] catalog = partition.withRows(rows.subList(first, end)).encode();
+                call(request(RestoreStep.Attach.of(partitionId, catalog)));
             } catch (IOException failure) {
                 throw new UncheckedIOException(failure);
             }
@@ -149,41 +135,33 @@ public final class AttachRun {
     private void finish(long firstId) {
         long gaps =
                 partitions.stream().flatMap(one -> one.rows().stream()).filter(Row::isGap).count();
-        Reply reply =
-                cluster.apply(
-                        step(
-                                "finish",
-                                JsonObject.of(
-                                        "partitions", partitions.size(), "lost_segments", gaps)));
-        if (reply instanceof Reply.Err err) {
-            JsonArray found = stateAfter(firstId - 1).getJsonArray("partitions");
-            if (found.isEmpty() || found.getJsonObject(0).getLong("id") != firstId) {
-                throw ServerConnection.refused(err);
-            }
+        var step = new RestoreStep.Finish(partitions.size(), Math.toIntExact(gaps));
+        if (cluster.apply(request(step)) instanceof Reply.Err err
+                && !stateAfter(firstId - 1).startsWith(firstId)) {
+            throw ServerConnection.refused(err);
         }
     }
 
     private boolean tryAbort() {
         try {
-            call(step("abort", new JsonObject()));
+            call(request(new RestoreStep.Abort()));
             return true;
         } catch (CliFailure unreachable) {
             return false;
         }
     }
 
-    private Optional<JsonObject> pending() {
-        return Optional.ofNullable(stateAfter(Long.MAX_VALUE).getJsonObject("restoring_topics"))
-                .filter(restore -> id.equals(restore.getString("backup")));
+    private Optional<Long> firstReservedId() {
+        return stateAfter(Long.MAX_VALUE).firstIdOf(id);
     }
 
-    private JsonObject stateAfter(long partitionId) {
-        return ServerConnection.json((Reply.Json) call(new BackupCommand.Catalog(partitionId)));
+    private ClusterCatalog stateAfter(long partitionId) {
+        return ServerConnection.report(
+                call(new BackupCommand.Catalog(partitionId)), ClusterCatalog.class);
     }
 
-    private Command step(String name, JsonObject fields) {
-        return new BackupCommand.Restore(
-                JsonText.toBuffer(fields.put("step", name).put("backup", id)));
+    private Command request(RestoreStep step) {
+        return new RestoreRequest(id, step).toCommand();
     }
 
     private Reply call(Command command) {

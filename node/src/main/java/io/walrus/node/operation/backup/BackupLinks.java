@@ -1,7 +1,8 @@
 package io.walrus.node.operation.backup;
 
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
+import io.walrus.internal.backup.LoadReply;
+import io.walrus.internal.backup.RestoreRequest;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.peer.PeerLinks;
@@ -12,6 +13,7 @@ import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.report.ReportJson;
 import io.walrus.text.JsonText;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -39,11 +41,11 @@ final class BackupLinks {
         return peers.askBriefly(node, new PinnedCommand(topic.id(), 0, request));
     }
 
-    CompletionStage<Void> checkEmpty(int node, Buffer step) {
-        return ask(node, new BackupCommand.Restore(step)).thenAccept(empty -> {});
+    CompletionStage<Void> checkEmpty(int node, RestoreRequest request) {
+        return ask(node, request.toCommand()).thenAccept(empty -> {});
     }
 
-    CompletionStage<Restores.Loaded> load(int node, Restores.Piece piece) {
+    CompletionStage<LoadReply> load(int node, Restores.Piece piece) {
         var load =
                 new BackupCommand.Load(
                         piece.partition(),
@@ -54,7 +56,7 @@ final class BackupLinks {
                         piece.offset(),
                         piece.entries());
         return ask(node, load.inForm(piece.generation(), piece.compresses()))
-                .thenApply(reply -> Restores.Loaded.in(jsonIn(reply)));
+                .thenApply(reply -> ReportJson.read(jsonIn(reply), LoadReply.class));
     }
 
     /** Applies the protocol's limits to a number of replicas in a backup. */

@@ -1,7 +1,10 @@
 package io.walrus.node.operation.backup;
 
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import io.walrus.internal.JsonDocument.NullableKey;
+import io.walrus.internal.JsonDocument.UnknownKeys;
+import io.walrus.internal.backup.ClusterCatalog;
+import io.walrus.internal.backup.ClusterSettings;
+import io.walrus.internal.backup.SavedPartition;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
@@ -27,6 +30,7 @@ import io.walrus.node.task.SharedRounds;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -64,7 +68,7 @@ public final class BackupReads {
      * Answers CATALOG with a page of the partitions. Named cursors are backed up with their own
      * topics.
      */
-    public CompletionStage<JsonObject> catalog(long afterId) {
+    public CompletionStage<ClusterCatalog> catalog(long afterId) {
         return metadata.catchUp()
                 .thenApply(
                         isUpToDate -> {
@@ -75,62 +79,51 @@ public final class BackupReads {
                         });
     }
 
-    private static JsonObject catalog(ClusterMetadata view, long afterId) {
-        var page = new JsonArray();
-        view.topics().values().stream()
-                .filter(topic -> topic.id() > afterId && topic.kind() != TopicKind.CURSORS)
-                .sorted(Comparator.comparingLong(TopicMetadata::id))
-                .limit(PAGE_PARTITIONS_MAX)
-                .forEach(
-                        topic ->
-                                page.add(
-                                        new JsonObject()
-                                                .put("name", topic.name())
-                                                .put("id", topic.id())
-                                                .put("internal", topic.isInternal())));
+    private static ClusterCatalog catalog(ClusterMetadata view, long afterId) {
+        List<ClusterCatalog.Listed> page =
+                view.topics().values().stream()
+                        .filter(topic -> topic.id() > afterId && topic.kind() != TopicKind.CURSORS)
+                        .sorted(Comparator.comparingLong(TopicMetadata::id))
+                        .limit(PAGE_PARTITIONS_MAX)
+                        .map(
+                                one ->
+                                        new ClusterCatalog.Listed(
+                                                one.name(), one.id(), one.isInternal()))
+                        .toList();
         var cluster =
-                new JsonObject()
-                        .put("id", view.clusterId())
-                        .put("version", view.version())
-                        .put("epoch_floor", view.epochFloor())
-                        .put("replicas", view.replicationFactor())
-                        .put("retention", view.retention().word());
-        if (hasCoordinators(view)) {
-            cluster.put("transactions", true);
-        }
-        var json = new JsonObject().put("cluster", cluster).put("partitions", page);
-        json.put("feature_level", view.featureLevel());
-        // The command line of 0.4.0 reads this key instead.
-        json.put("compression", view.featureLevel() >= FeatureLevel.SAFEGUARDS);
-
-        if (!view.access().equals(AccessPolicy.NONE)) {
-            json.put("policy", true);
-        }
-        json.putNull("restoring_topics");
-        view.restore().ifPresent(pending -> describe(pending, json));
-        return json;
+                new ClusterSettings(
+                        Optional.of(view.clusterId()),
+                        view.version(),
+                        view.epochFloor(),
+                        view.replicationFactor(),
+                        view.retention().word(),
+                        hasCoordinators(view),
+                        UnknownKeys.NONE);
+        return new ClusterCatalog(
+                cluster,
+                page,
+                Optional.of(view.featureLevel()),
+                Optional.of(view.featureLevel() >= FeatureLevel.SAFEGUARDS),
+                !view.access().equals(AccessPolicy.NONE),
+                NullableKey.of(view.restore().flatMap(BackupReads::reservationOf)),
+                view.restore()
+                        .filter(pending -> pending.reservation().isEmpty())
+                        .map(PendingRestore::backupId));
     }
 
-    /** Only a restore of the whole cluster is {@code restoring}, which stops a backup. */
-    private static void describe(PendingRestore pending, JsonObject catalog) {
-        if (pending.reservation().isEmpty()) {
-            catalog.put("restoring", pending.backupId());
-            return;
-        }
-        PendingRestore.Reservation reserved = pending.reservation().get();
-        catalog.put(
-                "restoring_topics",
-                new JsonObject()
-                        .put("backup", pending.backupId())
-                        .put("topics", new JsonArray(reserved.topics()))
-                        .put("first_id", reserved.firstId()));
+    private static Optional<ClusterCatalog.Reservation> reservationOf(PendingRestore pending) {
+        return pending.reservation()
+                .map(
+                        it ->
+                                new ClusterCatalog.Reservation(
+                                        pending.backupId(), it.topics(), it.firstId()));
     }
 
     /**
      * Answers SNAPSHOT and SNAPX on the partition's leader. It catches up first, because named
      * cursors may have been committed on other nodes.
      */
-    public CompletionStage<JsonObject> snapshot(StoredTopic topic, boolean isExtended) {
+    public CompletionStage<SavedPartition> snapshot(StoredTopic topic, boolean isExtended) {
         return catchUps.next()
                 .thenCompose(
                         isUpToDate ->
@@ -152,7 +145,7 @@ public final class BackupReads {
     }
 
     /** Reads the cursors before the end, so that none of them is beyond it. */
-    private CompletionStage<JsonObject> describe(
+    private CompletionStage<SavedPartition> describe(
             StoredTopic stored, Map<String, CursorPosition> positions, boolean isExtended) {
         ClusterMetadata view = metadata.view();
         TopicMetadata topic = require(stored, view);

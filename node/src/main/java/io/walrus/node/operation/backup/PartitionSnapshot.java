@@ -1,7 +1,8 @@
 package io.walrus.node.operation.backup;
 
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import io.walrus.internal.JsonDocument.UnknownKeys;
+import io.walrus.internal.backup.SavedPartition;
+import io.walrus.internal.backup.SavedSegment;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CompactionState;
@@ -10,6 +11,7 @@ import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.ReadRule;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.Replica;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
@@ -25,6 +27,7 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.Retention;
 import io.walrus.protocol.TopicName;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,131 +43,127 @@ final class PartitionSnapshot {
     /** Holds the segments that are empty or that the backup lacks. No member has this store. */
     static final Replica NOWHERE = new Replica(0, "none");
 
-    private static final String REMOVED_HOLES = "removed_holes";
-    private static final String MERGE_ONLY = "merge_only";
+    /**
+     * The cluster into which a partition is restored.
+     *
+     * @param next the placement of the open segment
+     * @param givesUp whether the segments that the backup lacks are marked as given up, which
+     *     requires {@link io.walrus.metadata.FeatureLevel#RECOVERY}
+     * @param hasSafeguards whether it has feature level 10. Below that level, a merged segment
+     *     counts as a compacted one, and removed holes are not counted.
+     * @param nowMillis the time from which tombstones age again, so that the restored consumers
+     *     have as long to read them as the original ones had
+     */
+    record Target(Placement next, boolean givesUp, boolean hasSafeguards, long nowMillis) {}
 
     private PartitionSnapshot() {}
 
-    /** Removes what needs feature level 10. A merged segment then counts as a compacted one. */
-    static void downgrade(JsonObject snapshot) {
-        snapshot.remove(REMOVED_HOLES);
-        for (Object segment : snapshot.getJsonArray("segments")) {
-            ((JsonObject) segment).getJsonObject("compacted", new JsonObject()).remove(MERGE_ONLY);
-        }
-    }
-
-    static JsonObject write(
+    static SavedPartition write(
             ClusterMetadata view,
             Cut cut,
             CursorPosition cursor,
             Map<String, CursorPosition> namedCursors) {
         TopicMetadata topic = cut.topic();
         var settings =
-                new JsonObject()
-                        .put("reads", topic.reads().word())
-                        .put("replicas", topic.replicas())
-                        .put("configs", new JsonObject(new TreeMap<>(topic.settings())));
-        topic.retention().ifPresent(rule -> settings.put("retention", rule.word()));
-        var named = new JsonObject();
+                new SavedPartition.Settings(
+                        topic.reads().word(),
+                        topic.replicas(),
+                        topic.settings(),
+                        topic.retention().map(RetentionRule::word),
+                        UnknownKeys.NONE);
+        var named = new LinkedHashMap<String, SavedPartition.Place>();
         namedCursors.forEach((name, place) -> named.put(name, write(place)));
-        var segments = new JsonArray();
-        for (SegmentMetadata segment : topic.segments()) {
-            boolean isOpen = segment.state() == SegmentState.OPEN;
-            var json =
-                    new JsonObject()
-                            .put("number", segment.number())
-                            .put("epoch", segment.epoch())
-                            .put("count", isOpen ? cut.count() : segment.count().orElse(0));
-            segment.compacted().ifPresent(result -> json.put("compacted", write(result, segment)));
-            segment.remote().ifPresent(copy -> json.put("remote_bytes", copy.bytes()));
-            segments.add(!isOpen && segment.isLost(view) ? markLost(json, segment) : json);
-        }
-        var json =
-                new JsonObject()
-                        .put("name", topic.name())
-                        .put("id", topic.id())
-                        .put("partitions", topic.partitions())
-                        .put("settings", settings)
-                        .put("base_offset", topic.firstSegment().baseOffset().orElse(0))
-                        .put("removed_counts", new JsonArray(topic.removedCounts()))
-                        .put("cursor", write(cursor))
-                        .put("named_cursors", named)
-                        .put("segments", segments);
-        if (topic.removedHoles() > 0) {
-            json.put(REMOVED_HOLES, topic.removedHoles());
-        }
-        topic.trim()
-                .ifPresent(
-                        trim ->
-                                json.put(
-                                        "trim",
-                                        write(trim.place()).put("topic_offset", trim.offset())));
-        topic.producers()
-                .ifPresent(
-                        producers ->
-                                json.put(
-                                        "producers",
-                                        new JsonObject()
-                                                .put("segment", producers.segment())
-                                                .put("base64", producers.base64())));
-        topic.compaction()
-                .ifPresent(
-                        passes ->
-                                json.put(
-                                        "compaction",
-                                        new JsonObject()
-                                                .put("generation", passes.generation())
-                                                .put("cleaned_offset", passes.cleanedOffset())));
-        cut.checkpoint().ifPresent(known -> json.put("transactions", write(known)));
-        return json;
+        return new SavedPartition(
+                topic.name(),
+                topic.id(),
+                topic.partitions(),
+                settings,
+                topic.firstSegment().baseOffset().orElse(0),
+                topic.removedCounts(),
+                write(cursor),
+                named,
+                topic.segments().stream().map(segment -> write(view, cut, segment)).toList(),
+                topic.removedHoles(),
+                topic.trim().map(PartitionSnapshot::write),
+                topic.producers().map(PartitionSnapshot::write),
+                topic.compaction().map(PartitionSnapshot::write),
+                cut.checkpoint().map(PartitionSnapshot::write),
+                false,
+                UnknownKeys.NONE);
+    }
+
+    private static SavedSegment write(ClusterMetadata view, Cut cut, SegmentMetadata segment) {
+        boolean isOpen = segment.state() == SegmentState.OPEN;
+        return new SavedSegment(
+                segment.number(),
+                segment.epoch(),
+                isOpen ? cut.count() : segment.count().orElse(0),
+                segment.compacted().map(result -> write(result, segment)),
+                segment.remote().map(RemoteCopy::bytes).orElse(0L),
+                !isOpen && segment.isLost(view) ? writeLoss(segment) : SavedSegment.Loss.NONE);
     }
 
     /**
      * The open transactions are stored as aborted, because a backup has no coordinator to end them.
      */
-    private static JsonObject write(TransactionCheckpoint checkpoint) {
+    private static SavedPartition.Transactions write(TransactionCheckpoint checkpoint) {
         TransactionCheckpoint closed = checkpoint;
         for (TransactionCheckpoint.Open open : checkpoint.open()) {
             closed = closed.ended(open.transaction(), false);
         }
-        var aborted = new JsonArray();
-        closed.aborted()
-                .forEach(
-                        one ->
-                                aborted.add(
-                                        JsonArray.of(one.transaction(), one.first(), one.end())));
-        return JsonObject.of("aborted", aborted);
+        return new SavedPartition.Transactions(
+                closed.aborted().stream().map(PartitionSnapshot::write).toList(), UnknownKeys.NONE);
     }
 
-    /** The size is included because the remaining entries do not show the times of the range. */
-    private static JsonObject write(Compacted result, SegmentMetadata segment) {
-        var parts = new JsonArray();
-        result.parts().forEach(part -> parts.add(JsonArray.of(part.number(), part.start())));
-        var json =
-                new JsonObject()
-                        .put("generation", result.generation())
-                        .put("records", result.records())
-                        .put("tombstones", result.tombstones())
-                        .put("parts", parts);
-        if (result.isMergeOnly()) {
-            json.put(MERGE_ONLY, true);
-        }
-        segment.size().ifPresent(size -> json.put("size", write(size)));
-        return json;
+    private static SavedPartition.Aborted write(TransactionCheckpoint.Aborted one) {
+        return new SavedPartition.Aborted(
+                one.transaction(), one.first(), one.end(), UnknownKeys.NONE);
     }
 
-    /** The time lets a backup check that the entries which it already has are this segment's. */
-    private static JsonObject markLost(JsonObject json, SegmentMetadata segment) {
-        json.put("lost", true);
-        if (segment.isGivenUp()) {
-            json.put("given_up", true).put("skipped", segment.loss() == Loss.SKIPPED);
-        }
-        segment.size().ifPresent(size -> json.put("newest_millis", size.newestMillis()));
-        return json;
+    private static SavedSegment.Compacted write(Compacted result, SegmentMetadata segment) {
+        return new SavedSegment.Compacted(
+                result.generation(),
+                result.records(),
+                result.tombstones(),
+                result.parts().stream()
+                        .map(it -> new SavedSegment.Part(it.number(), it.start(), UnknownKeys.NONE))
+                        .toList(),
+                result.isMergeOnly(),
+                segment.size().map(PartitionSnapshot::write),
+                UnknownKeys.NONE);
     }
 
-    private static JsonObject write(CursorPosition place) {
-        return new JsonObject().put("segment", place.segment()).put("offset", place.offset());
+    static SavedSegment.Size write(SegmentSize size) {
+        return new SavedSegment.Size(
+                size.bytes(), size.oldestMillis(), size.newestMillis(), UnknownKeys.NONE);
+    }
+
+    private static SavedPartition.Place write(CursorPosition place) {
+        return new SavedPartition.Place(place.segment(), place.offset(), UnknownKeys.NONE);
+    }
+
+    private static SavedPartition.Trim write(TrimPoint trim) {
+        return new SavedPartition.Trim(
+                trim.place().segment(), trim.place().offset(), trim.offset(), UnknownKeys.NONE);
+    }
+
+    private static SavedPartition.Producers write(ProducerCheckpoint known) {
+        return new SavedPartition.Producers(known.segment(), known.base64(), UnknownKeys.NONE);
+    }
+
+    private static SavedPartition.Compaction write(CompactionState passes) {
+        return new SavedPartition.Compaction(
+                passes.generation(), passes.cleanedOffset(), UnknownKeys.NONE);
+    }
+
+    private static SavedSegment.Loss writeLoss(SegmentMetadata segment) {
+        return new SavedSegment.Loss(
+                true,
+                segment.isGivenUp(),
+                segment.isGivenUp()
+                        ? Optional.of(segment.loss() == Loss.SKIPPED)
+                        : Optional.empty(),
+                segment.size().map(SegmentSize::newestMillis));
     }
 
     /**
@@ -172,70 +171,52 @@ final class PartitionSnapshot {
      * returned. A last segment without entries stays open. Any other is sealed, and followed by a
      * new one.
      *
-     * @param next the placement of the open segment
-     * @param givesUp whether the segments that the backup lacks are marked as given up, which
-     *     requires {@link io.walrus.metadata.FeatureLevel#RECOVERY}
-     * @param nowMillis the time from which tombstones age again, so that the restored consumers
-     *     have as long to read them as the original ones had
-     * @throws RuntimeException if a field is missing or invalid
+     * @throws RuntimeException if a value is invalid
      */
-    static TopicMetadata read(JsonObject json, Placement next, boolean givesUp, long nowMillis) {
-        String name = TopicName.check(json.getString("name"));
-        List<SegmentMetadata> segments = segments(json, next, givesUp);
-        JsonObject settings = json.getJsonObject("settings");
-        var configs = new TreeMap<String, String>();
-        settings.getJsonObject("configs")
-                .forEach(one -> configs.put(one.getKey(), (String) one.getValue()));
+    static TopicMetadata read(SavedPartition saved, Target target) {
+        String name = TopicName.check(saved.name());
+        List<SegmentMetadata> segments = segments(saved, target);
+        SavedPartition.Settings settings = saved.settings();
         var named = new TreeMap<String, CursorPosition>();
-        json.getJsonObject("named_cursors")
-                .forEach(
-                        one ->
-                                named.put(
-                                        TopicName.checkCursor(one.getKey()),
-                                        place((JsonObject) one.getValue(), segments)));
+        for (var cursor : saved.namedCursors().entrySet()) {
+            named.put(TopicName.checkCursor(cursor.getKey()), place(cursor.getValue(), segments));
+        }
         return new TopicMetadata(
                 Partition.of(name).storedName(),
-                json.getLong("id"),
+                saved.id(),
                 segments,
-                place(json.getJsonObject("cursor"), segments),
+                place(saved.cursor(), segments),
                 named,
-                ReadRule.of(settings.getString("reads")),
-                BackupLinks.checkedReplicas(name, settings.getInteger("replicas")),
-                Optional.ofNullable(settings.getString("retention")).map(PartitionSnapshot::rule),
-                json.getJsonArray("removed_counts").stream()
-                        .map(count -> ((Number) count).longValue())
-                        .toList(),
-                json.getInteger("partitions"),
-                configs,
-                Optional.ofNullable(json.getJsonObject("trim"))
-                        .map(
-                                trim ->
-                                        new TrimPoint(
-                                                trim.getLong("topic_offset"),
-                                                place(trim, List.of()))),
-                producersIn(json, segments),
-                Optional.ofNullable(json.getJsonObject("compaction"))
-                        .map(passes -> compactionIn(passes, nowMillis)),
-                Optional.ofNullable(json.getJsonObject("transactions"))
-                        .map(known -> checkpointIn(known, segments)),
-                json.getLong(REMOVED_HOLES, 0L));
+                ReadRule.of(settings.reads()),
+                BackupLinks.checkedReplicas(name, settings.replicas()),
+                settings.retention().map(PartitionSnapshot::rule),
+                saved.removedCounts(),
+                saved.partitions(),
+                new TreeMap<>(settings.configs()),
+                saved.trim().map(PartitionSnapshot::trimIn),
+                producersIn(saved, segments),
+                saved.compaction().map(passes -> compactionIn(passes, target.nowMillis())),
+                saved.transactions().map(known -> checkpointIn(known, segments)),
+                target.hasSafeguards() ? saved.removedHoles() : 0);
+    }
+
+    private static TrimPoint trimIn(SavedPartition.Trim saved) {
+        return new TrimPoint(
+                saved.topicOffset(), new CursorPosition(saved.segment(), saved.offset()));
     }
 
     /** A producer numbers its records from 0 in a renamed copy, and they are not duplicates. */
     private static Optional<ProducerCheckpoint> producersIn(
-            JsonObject json, List<SegmentMetadata> segments) {
+            SavedPartition saved, List<SegmentMetadata> segments) {
         int lastSealed = segments.get(segments.size() - 1).number() - 1;
-        if (json.getBoolean("renamed", false) && lastSealed > 0) {
+        if (saved.isRenamed() && lastSealed > 0) {
             return Optional.of(
                     ProducerCheckpoint.of(
                             lastSealed, ProducerHistoryFormat.encode(ProducerHistory.NONE)));
         }
-        return Optional.ofNullable(json.getJsonObject("producers"))
-                .map(
-                        known ->
-                                new ProducerCheckpoint(
-                                        known.getInteger("segment"), known.getString("base64")))
-                .map(saved -> restoredBefore(lastSealed + 1, saved));
+        return saved.producers()
+                .map(known -> new ProducerCheckpoint(known.segment(), known.base64()))
+                .map(known -> restoredBefore(lastSealed + 1, known));
     }
 
     private static ProducerCheckpoint restoredBefore(int segment, ProducerCheckpoint saved) {
@@ -246,37 +227,37 @@ final class PartitionSnapshot {
 
     /** Covers every segment but the open one, whether that is new or was empty in the backup. */
     private static TransactionCheckpoint checkpointIn(
-            JsonObject json, List<SegmentMetadata> segments) {
+            SavedPartition.Transactions saved, List<SegmentMetadata> segments) {
         int open = segments.get(segments.size() - 1).number();
         var aborted = new ArrayList<TransactionCheckpoint.Aborted>();
-        for (Object listed : json.getJsonArray("aborted")) {
-            var one = (JsonArray) listed;
+        for (SavedPartition.Aborted one : saved.aborted()) {
             aborted.add(
                     new TransactionCheckpoint.Aborted(
-                            one.getLong(0), one.getInteger(1), Math.min(open, one.getInteger(2))));
+                            one.transaction(),
+                            one.firstSegment(),
+                            Math.min(open, one.endSegment())));
         }
         return new TransactionCheckpoint(open - 1, List.of(), aborted);
     }
 
-    private static CompactionState compactionIn(JsonObject json, long nowMillis) {
-        long cleaned = json.getLong("cleaned_offset");
+    private static CompactionState compactionIn(SavedPartition.Compaction saved, long nowMillis) {
+        long cleaned = saved.cleanedOffset();
         return new CompactionState(
-                json.getLong("generation"),
+                saved.generation(),
                 false,
                 cleaned,
                 cleaned == 0 ? List.of() : List.of(new CompactionState.Mark(cleaned, nowMillis)));
     }
 
-    private static Compacted compactedIn(JsonObject json) {
+    private static Compacted compactedIn(SavedSegment.Compacted saved, Target target) {
         return new Compacted(
-                json.getLong("generation"),
-                json.getLong("records"),
-                json.getLong("tombstones"),
-                json.getJsonArray("parts").stream()
-                        .map(JsonArray.class::cast)
-                        .map(part -> new Compacted.Part(part.getInteger(0), part.getLong(1)))
+                saved.generation(),
+                saved.records(),
+                saved.tombstones(),
+                saved.parts().stream()
+                        .map(part -> new Compacted.Part(part.number(), part.start()))
                         .toList(),
-                json.getBoolean(MERGE_ONLY, false));
+                saved.isMergeOnly() && target.hasSafeguards());
     }
 
     static RetentionRule rule(String word) {
@@ -285,21 +266,24 @@ final class PartitionSnapshot {
     }
 
     /** A cursor can be beyond the end of a segment that was lost before it was sealed. */
-    private static CursorPosition place(JsonObject json, List<SegmentMetadata> segments) {
-        var place = new CursorPosition(json.getInteger("segment"), json.getLong("offset"));
+    private static CursorPosition place(
+            SavedPartition.Place saved, List<SegmentMetadata> segments) {
+        var place = new CursorPosition(saved.segment(), saved.offset());
         for (SegmentMetadata segment : segments) {
             place = place.within(segment.number(), segment.count().orElse(Long.MAX_VALUE));
         }
         return place;
     }
 
-    private static List<SegmentMetadata> segments(
-            JsonObject snapshot, Placement next, boolean givesUp) {
+    private static List<SegmentMetadata> segments(SavedPartition snapshot, Target target) {
+        if (snapshot.segments().isEmpty()) {
+            throw new IllegalArgumentException("a partition without segments");
+        }
         var segments = new ArrayList<SegmentMetadata>();
-        long base = snapshot.getLong("base_offset");
-        for (Object json : snapshot.getJsonArray("segments")) {
-            SegmentMetadata sealed = sealed((JsonObject) json, base);
-            segments.add(givesUp ? sealed.withLoss(lossOf((JsonObject) json)) : sealed);
+        long base = snapshot.baseOffset();
+        for (SavedSegment saved : snapshot.segments()) {
+            SegmentMetadata sealed = sealed(saved, base, target);
+            segments.add(target.givesUp() ? sealed.withLoss(lossOf(saved.loss())) : sealed);
             base = sealed.endOffset().orElseThrow();
         }
         SegmentMetadata last = segments.get(segments.size() - 1);
@@ -314,51 +298,51 @@ final class PartitionSnapshot {
                         OptionalLong.of(base),
                         SegmentState.OPEN,
                         last.epoch() + step,
-                        next.leader(),
+                        target.next().leader(),
                         "",
                         0,
-                        next.replicas(),
+                        target.next().replicas(),
                         OptionalLong.empty()));
         return segments;
     }
 
-    private static Loss lossOf(JsonObject segment) {
-        if (!segment.getBoolean("lost", false)) {
+    private static Loss lossOf(SavedSegment.Loss saved) {
+        if (!saved.isLost()) {
             return Loss.NONE;
         }
-        return segment.getBoolean("skipped", false) ? Loss.SKIPPED : Loss.GIVEN_UP;
+        return saved.isSkipped().orElse(false) ? Loss.SKIPPED : Loss.GIVEN_UP;
     }
 
-    private static SegmentMetadata sealed(JsonObject json, long base) {
-        int number = json.getInteger("number");
-        long count = json.getLong("count");
+    private static SegmentMetadata sealed(SavedSegment saved, long base, Target target) {
+        int number = saved.number();
+        long count = saved.count();
         if (number < 1 || count < 0 || base < 0) {
             throw new IllegalArgumentException(
                     "invalid segment %d with %d entries from offset %d"
                             .formatted(number, count, base));
         }
         List<Replica> holders =
-                count == 0 || json.getBoolean("lost", false)
+                count == 0 || saved.isLost()
                         ? List.of(NOWHERE)
-                        : json.getJsonArray("holders").stream()
-                                .map(JsonObject.class::cast)
-                                .map(
-                                        one ->
-                                                new Replica(
-                                                        one.getInteger("node"),
-                                                        one.getString("store")))
+                        : saved.holders().stream()
+                                .map(one -> new Replica(one.node(), one.store()))
                                 .toList();
-        Optional<JsonObject> compacted = Optional.ofNullable(json.getJsonObject("compacted"));
+        if (holders.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "segment %d has entries but no holders".formatted(number));
+        }
         Optional<SegmentSize> size =
                 count == 0
                         ? Optional.of(SegmentSize.EMPTY)
-                        : Optional.ofNullable(compacted.orElse(json).getJsonObject("size"))
+                        : saved.compacted()
+                                .map(SavedSegment.Compacted::size)
+                                .orElse(saved.size().value())
                                 .map(one -> sizeIn(one, count));
         return new SegmentMetadata(
                 number,
                 OptionalLong.of(base),
                 SegmentState.SEALED,
-                json.getLong("epoch"),
+                saved.epoch(),
                 holders.get(0).node(),
                 holders.get(0).storeId(),
                 0,
@@ -368,21 +352,10 @@ final class PartitionSnapshot {
                 size,
                 false,
                 Loss.NONE,
-                compacted.map(PartitionSnapshot::compactedIn));
+                saved.compacted().map(result -> compactedIn(result, target)));
     }
 
-    static SegmentSize sizeIn(JsonObject json, long count) {
-        return new SegmentSize(
-                count,
-                json.getLong("bytes"),
-                json.getLong("oldest_millis"),
-                json.getLong("newest_millis"));
-    }
-
-    static JsonObject write(SegmentSize size) {
-        return new JsonObject()
-                .put("bytes", size.bytes())
-                .put("oldest_millis", size.oldestMillis())
-                .put("newest_millis", size.newestMillis());
+    private static SegmentSize sizeIn(SavedSegment.Size saved, long count) {
+        return new SegmentSize(count, saved.bytes(), saved.oldestMillis(), saved.newestMillis());
     }
 }

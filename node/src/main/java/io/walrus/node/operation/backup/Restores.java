@@ -1,8 +1,14 @@
 package io.walrus.node.operation.backup;
 
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import io.walrus.internal.JsonDocument.NullableKey;
+import io.walrus.internal.JsonDocument.UnknownKeys;
+import io.walrus.internal.backup.ClusterSettings;
+import io.walrus.internal.backup.LoadReply;
+import io.walrus.internal.backup.RestoreRequest;
+import io.walrus.internal.backup.RestoreStep;
+import io.walrus.internal.backup.SavedPartition;
+import io.walrus.internal.backup.SavedSegment;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
@@ -12,8 +18,8 @@ import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.RestoreCommand;
-import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicKind;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.operation.upgrade.Upgrades;
@@ -35,14 +41,10 @@ import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
-import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -112,23 +114,14 @@ public final class Restores implements MaintainedPart {
         if (isForwarded) {
             return checkEmptyHere();
         }
-        JsonObject step;
+        RestoreRequest parsed;
         MetadataCommand command;
-        int partitions;
-        boolean isCompacted;
-        boolean hasTransactions;
         try {
-            step = JsonText.parseObject(request);
-            if ("reach".equals(step.getString("step"))) {
-                return reach(
-                        step.getJsonArray("keys").stream()
-                                .map(key -> AttachedStores.check((String) key))
-                                .toList());
+            parsed = RestoreRequest.parse(request);
+            if (parsed.step() instanceof RestoreStep.Reach reach) {
+                return reach(reach.keys().stream().map(AttachedStores::check).toList());
             }
-            command = commandOf(step, true);
-            partitions = step.getInteger("partitions", 0);
-            isCompacted = step.getBoolean("compacted", false);
-            hasTransactions = step.getBoolean("transactions", false);
+            command = commandOf(parsed, true);
         } catch (RefusedException notNow) {
             throw notNow;
         } catch (RuntimeException invalid) {
@@ -137,13 +130,16 @@ public final class Restores implements MaintainedPart {
                     "expected a step of a restore as 'walrus restore' sends it, got: "
                             + String.valueOf(invalid.getMessage()).lines().findFirst().orElse(""));
         }
+        RestoreStep.Features features = parsed.step().features();
         String content =
-                isCompacted ? "a compacted topic or merged segments" : "a backup with transactions";
-        return isCompacted || hasTransactions
+                features.isCompacted()
+                        ? "a compacted topic or merged segments"
+                        : "a backup with transactions";
+        return features.isCompacted() || features.hasTransactions()
                 ? upToDate()
                         .thenAccept(view -> checkLevel(content, view))
-                        .thenCompose(checked -> perform(request, step, command, partitions))
-                : perform(request, step, command, partitions);
+                        .thenCompose(checked -> perform(parsed, command))
+                : perform(parsed, command);
     }
 
     /** Checks that the cluster may attach these objects, and that this node sees their stores. */
@@ -185,23 +181,18 @@ public final class Restores implements MaintainedPart {
         }
     }
 
-    private CompletionStage<Void> perform(
-            Buffer request, JsonObject step, MetadataCommand command, int partitions) {
-        if (command instanceof OperationsCommand.BeginRestore) {
-            checkLimit("the backup has", partitions);
-            boolean isDryRun = step.getString("step").equals("check");
-            return checkEmpty(request)
-                    .thenCompose(
-                            empty ->
-                                    isDryRun
-                                            ? requireApplied(
-                                                    metadata.view().apply(command).outcome())
-                                            : propose(command));
+    private CompletionStage<Void> perform(RestoreRequest request, MetadataCommand command) {
+        if (request.step() instanceof RestoreStep.Check check) {
+            return checkMayBegin(check.begin(), request)
+                    .thenCompose(empty -> requireApplied(metadata.view().apply(command).outcome()));
         }
-        if (command instanceof RestoreCommand.BeginTopicRestore) {
+        if (request.step() instanceof RestoreStep.Begin begin) {
+            return checkMayBegin(begin, request).thenCompose(empty -> propose(command));
+        }
+        if (request.step() instanceof RestoreStep.BeginTopics begin) {
             checkLimit(
                     "the cluster would have",
-                    (long) TopicKind.countedIn(metadata.view()) + partitions);
+                    (long) TopicKind.countedIn(metadata.view()) + begin.partitions());
         }
         return Upgrades.propose(metadata, command)
                 .thenCompose(
@@ -210,8 +201,13 @@ public final class Restores implements MaintainedPart {
                                                 && Upgrades.lacksLevel(outcome)
                                         // Level 8 can restore a lost segment too, only without the
                                         // mark.
-                                        ? propose(commandOf(step, false))
+                                        ? propose(commandOf(request, false))
                                         : requireApplied(outcome));
+    }
+
+    private CompletionStage<Void> checkMayBegin(RestoreStep.Begin begin, RestoreRequest request) {
+        begin.partitions().ifPresent(count -> checkLimit("the backup has", count));
+        return checkEmpty(request);
     }
 
     private void checkLimit(String subject, long partitions) {
@@ -223,68 +219,56 @@ public final class Restores implements MaintainedPart {
         }
     }
 
-    private MetadataCommand commandOf(JsonObject step, boolean givesUp) {
-        String backupId = step.getString("backup");
-        return switch (step.getString("step")) {
-            case "begin", "check" -> {
-                JsonObject cluster = step.getJsonObject("cluster");
-                yield new OperationsCommand.BeginRestore(
-                        backupId,
-                        cluster.getLong("version"),
-                        cluster.getLong("epoch_floor"),
-                        cluster.getInteger("replicas"),
-                        PartitionSnapshot.rule(cluster.getString("retention")));
-            }
-            case "begin-topics" ->
-                    new RestoreCommand.BeginTopicRestore(
-                            backupId,
-                            step.getJsonArray("topics").stream().map(String.class::cast).toList(),
-                            step.getInteger("partitions"));
-            case "abort" -> new RestoreCommand.AbortRestore(backupId);
-            case "stage" -> {
-                JsonObject snapshot = step.getJsonObject("snapshot");
-                if (metadata.view().featureLevel() < FeatureLevel.SAFEGUARDS) {
-                    PartitionSnapshot.downgrade(snapshot);
-                }
-                Placement next =
-                        placement(
-                                snapshot.getJsonObject("settings").getInteger("replicas"),
-                                snapshot.getString("name"),
-                                0);
-                yield new OperationsCommand.StagePartition(
-                        backupId,
-                        PartitionSnapshot.read(
-                                snapshot, next, givesUp, store.clock().latestMillis()));
-            }
-            case "attach" -> {
-                PartitionCatalog catalog =
-                        PartitionCatalog.decode(step.getBinary("catalog"))
-                                .orElseThrow(
-                                        () -> new IllegalArgumentException("a damaged catalog"));
-                Placement next =
-                        placement(
-                                catalog.topic().replicas(),
-                                catalog.topic().name(),
-                                catalog.partition());
-                yield new OperationsCommand.StagePartition(
-                        backupId, AttachedPartition.of(catalog, step.getLong("id"), next));
-            }
-            case "finish" ->
-                    new OperationsCommand.FinishRestore(
-                            backupId,
-                            step.getInteger("partitions"),
-                            step.getInteger("lost_segments"));
-            default ->
-                    throw new IllegalArgumentException(
-                            "the step must be check, begin, begin-topics, stage, reach, attach, finish or abort");
-        };
+    private MetadataCommand commandOf(RestoreRequest request, boolean givesUp) {
+        String id = request.backup();
+        RestoreStep step =
+                request.step() instanceof RestoreStep.Check check ? check.begin() : request.step();
+        if (step instanceof RestoreStep.Begin begin) {
+            ClusterSettings cluster = begin.cluster();
+            return new OperationsCommand.BeginRestore(
+                    id,
+                    cluster.version(),
+                    cluster.epochFloor(),
+                    cluster.replicas(),
+                    PartitionSnapshot.rule(cluster.retention()));
+        } else if (step instanceof RestoreStep.BeginTopics begin) {
+            return new RestoreCommand.BeginTopicRestore(id, begin.topics(), begin.partitions());
+        } else if (step instanceof RestoreStep.Stage stage) {
+            return new OperationsCommand.StagePartition(id, restored(stage.snapshot(), givesUp));
+        } else if (step instanceof RestoreStep.Attach attach) {
+            return new OperationsCommand.StagePartition(id, attached(attach));
+        } else if (step instanceof RestoreStep.Finish finish) {
+            return new OperationsCommand.FinishRestore(
+                    id, finish.partitions(), finish.lostSegments());
+        } else if (step instanceof RestoreStep.Abort) {
+            return new RestoreCommand.AbortRestore(id);
+        }
+        throw new IllegalStateException(step + " does not change the metadata");
+    }
+
+    private TopicMetadata restored(SavedPartition saved, boolean givesUp) {
+        Placement next = placement(saved.settings().replicas(), saved.name(), 0);
+        boolean hasSafeguards = metadata.view().featureLevel() >= FeatureLevel.SAFEGUARDS;
+        return PartitionSnapshot.read(
+                saved,
+                new PartitionSnapshot.Target(
+                        next, givesUp, hasSafeguards, store.clock().latestMillis()));
+    }
+
+    private TopicMetadata attached(RestoreStep.Attach step) {
+        PartitionCatalog catalog =
+                PartitionCatalog.decode(step.catalogBytes())
+                        .orElseThrow(() -> new IllegalArgumentException("a damaged catalog"));
+        Placement next =
+                placement(catalog.topic().replicas(), catalog.topic().name(), catalog.partition());
+        return AttachedPartition.of(catalog, step.id(), next);
     }
 
     /**
      * Restored topics keep their ids, and a deleted topic of this cluster may have had the same
      * name and id. So no member may have data left from it.
      */
-    private CompletionStage<Void> checkEmpty(Buffer request) {
+    private CompletionStage<Void> checkEmpty(RestoreRequest request) {
         return upToDate()
                 .thenCompose(
                         view -> {
@@ -332,7 +316,7 @@ public final class Restores implements MaintainedPart {
      *
      * @param isForwarded whether another node has chosen this one as a replica
      */
-    public CompletionStage<Loaded> load(Piece load, boolean isForwarded) {
+    public CompletionStage<LoadReply> load(Piece load, boolean isForwarded) {
         ClusterMetadata known = metadata.view();
         return (isReserved(load, known) ? CompletableFuture.completedStage(known) : upToDate())
                 .thenAccept(view -> check(load, view))
@@ -353,10 +337,19 @@ public final class Restores implements MaintainedPart {
         }
     }
 
-    private CompletionStage<Loaded> loadOnReplicas(Piece load) {
+    private CompletionStage<LoadReply> loadOnReplicas(Piece load) {
         Placement chosen = placement(load.replicas(), load.partition(), load.segment());
         return onAll(chosen.replicas(), () -> loadHere(load), node -> links.load(node, load))
-                .thenApply(Loaded::combine);
+                .thenApply(Restores::combine);
+    }
+
+    /** The sender continues where the replica with the fewest entries ends. */
+    private static LoadReply combine(List<LoadReply> replicas) {
+        LoadReply shortest = Collections.min(replicas, Comparator.comparing(LoadReply::stored));
+        return new LoadReply(
+                shortest.stored(),
+                replicas.stream().flatMap(replica -> replica.holders().stream()).toList(),
+                shortest.size());
     }
 
     /** LOAD must never write into a topic that is in use. */
@@ -367,7 +360,7 @@ public final class Restores implements MaintainedPart {
                 .isPresent();
     }
 
-    private CompletionStage<Loaded> loadHere(Piece load) {
+    private CompletionStage<LoadReply> loadHere(Piece load) {
         long generation = load.generation();
         StoredSegment segment =
                 new StoredTopic(Partition.of(load.partition()).storedName(), load.topicId())
@@ -385,15 +378,20 @@ public final class Restores implements MaintainedPart {
         } catch (IllegalArgumentException invalid) {
             throw new RefusedException(ErrorCode.BAD_REQUEST, String.valueOf(invalid.getMessage()));
         }
-        Map<Integer, String> here = Map.of(self.nodeId(), self.storeId());
+        return loaded.thenCompose(count -> replyTo(load, segment, count));
+    }
+
+    private CompletionStage<LoadReply> replyTo(Piece load, StoredSegment segment, long count) {
+        var here =
+                List.of(new SavedSegment.Holder(self.nodeId(), self.storeId(), UnknownKeys.NONE));
         // The snapshot has the size of a compacted segment, with the times of its whole range.
-        return loaded.thenCompose(
-                count ->
-                        count < load.total() || generation > 0
-                                ? CompletableFuture.completedStage(
-                                        new Loaded(count, here, false, Optional.empty()))
-                                : store.sizeForSeal(metadata.view(), segment, count)
-                                        .thenApply(size -> new Loaded(count, here, true, size)));
+        if (count < load.total() || load.generation() > 0) {
+            return CompletableFuture.completedStage(
+                    new LoadReply(count, here, NullableKey.missing()));
+        }
+        return store.sizeForSeal(metadata.view(), segment, count)
+                .thenApply(size -> size.map(PartitionSnapshot::write))
+                .thenApply(size -> new LoadReply(count, here, NullableKey.of(size)));
     }
 
     /** Every node makes the same choice while the same nodes are live, so a restore can resume. */
@@ -427,50 +425,5 @@ public final class Restores implements MaintainedPart {
 
     private CompletionStage<ClusterMetadata> upToDate() {
         return Refusals.caughtUp(metadata).thenApply(current -> metadata.view());
-    }
-
-    /**
-     * The result of a LOAD on one or several replicas.
-     *
-     * @param holders the store of each replica, by node
-     * @param isComplete whether the reply has a size, which only a complete segment that is not
-     *     compacted has
-     * @param size that size, if it is known
-     */
-    public record Loaded(
-            long stored,
-            Map<Integer, String> holders,
-            boolean isComplete,
-            Optional<SegmentSize> size) {
-
-        /** The sender continues where the replica with the fewest entries ends. */
-        static Loaded combine(List<Loaded> replicas) {
-            var holders = new LinkedHashMap<Integer, String>();
-            replicas.forEach(replica -> holders.putAll(replica.holders));
-            Loaded shortest = Collections.min(replicas, Comparator.comparing(Loaded::stored));
-            return new Loaded(shortest.stored, holders, shortest.isComplete, shortest.size);
-        }
-
-        public JsonObject toJson() {
-            var replicas = new JsonArray();
-            holders.forEach(
-                    (node, store) -> replicas.add(JsonObject.of("node", node, "store", store)));
-            JsonObject json = JsonObject.of("stored", stored, "holders", replicas);
-            if (isComplete) {
-                json.put("size", size.map(PartitionSnapshot::write).orElse(null));
-            }
-            return json;
-        }
-
-        static Loaded in(JsonObject json) {
-            JsonObject holder = json.getJsonArray("holders").getJsonObject(0);
-            long stored = json.getLong("stored");
-            return new Loaded(
-                    stored,
-                    Map.of(holder.getInteger("node"), holder.getString("store")),
-                    json.containsKey("size"),
-                    Optional.ofNullable(json.getJsonObject("size"))
-                            .map(size -> PartitionSnapshot.sizeIn(size, stored)));
-        }
     }
 }

@@ -2,6 +2,7 @@ package io.walrus.node.segment.read;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.KeyPage;
+import io.walrus.internal.backup.DigestReply;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.node.peer.PeerLinks;
@@ -11,6 +12,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.report.ReportJson;
 import io.walrus.text.JsonText;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -76,7 +78,11 @@ public record PeerQuestion<T>(
                         segment.generation(),
                         offset,
                         count),
-                reply -> JsonText.parseObject(((Reply.Json) reply).text()).getString("sha256"),
+                reply ->
+                        ReportJson.read(
+                                        JsonText.parseObject(((Reply.Json) reply).text()),
+                                        DigestReply.class)
+                                .sha256(),
                 digest -> true);
     }
 }
