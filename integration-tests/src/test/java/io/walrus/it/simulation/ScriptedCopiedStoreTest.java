@@ -1,0 +1,184 @@
+package io.walrus.it.simulation;
+
+import static io.walrus.it.simulation.ScriptedCatalogsTest.attachTo;
+import static io.walrus.it.simulation.ScriptedCatalogsTest.startEmpty;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.internal.store.DirectoryStore;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.RemoteCopy;
+import io.walrus.node.command.store.AttachPlan;
+import io.walrus.node.command.store.StoreAccess;
+import io.walrus.node.storage.remote.AttachedStores;
+import io.walrus.node.storage.remote.CatalogKey;
+import io.walrus.node.storage.remote.ObjectKey;
+import io.walrus.node.storage.remote.PartitionCatalog;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands report what a location really holds, even if it is a moved or incomplete copy. */
+final class ScriptedCopiedStoreTest {
+    private final Timeline time = new Timeline(1, Optional.empty());
+    @TempDir private Path dir;
+    private int copies;
+
+    @Test
+    void absentOrShortObjectIsAGap() {
+        run(
+                tiered -> {
+                    tiered.offload(3);
+                    Map<String, byte[]> objects = objectsOf(tiered);
+                    assertThat(planOf(tiered, objects, Map.of()))
+                            .matches(plan -> plan.gaps().isEmpty() && plan.warnings().isEmpty());
+
+                    objects.remove(tiered.checks.referenced().first());
+                    objects.put(tiered.checks.referenced().last(), new byte[10]);
+
+                    assertThat(planOf(tiered, objects, Map.of()).gaps())
+                            .containsExactly(gap(0, 1), gap(4, 5));
+                });
+    }
+
+    @Test
+    void foldedSegmentLosesOnlyItsAbsentPiece() {
+        run(
+                tiered -> {
+                    tiered.offload(16);
+                    tiered.awaitManifest();
+                    time.runFor(30_000);
+                    String manifest = tiered.awaitManifest();
+                    Map<String, byte[]> objects = objectsOf(tiered);
+                    objects.remove(manifest);
+                    assertThat(planOf(tiered, objects, Map.of()).gaps())
+                            .as("with a manifest that can be rebuilt")
+                            .isEmpty();
+
+                    String piece = tiered.checks.piecesOf(manifest).get(1);
+                    tiered.store.lose(piece);
+                    TieredScript other = attachTo(startEmpty(tiered), tiered);
+
+                    int end = 2 * ObjectKey.parse(piece).orElseThrow().first();
+                    other.written.subList(end - 2, end).clear();
+                    other.assertEveryNodeReadsAll();
+                    tiered.store.repair();
+                });
+    }
+
+    @Test
+    void objectsThatNoCatalogListsAreReported() {
+        run(
+                tiered -> {
+                    tiered.offload(1);
+                    Map<String, byte[]> earlier = objectsOf(tiered);
+                    tiered.offload(2);
+                    Map<String, byte[]> objects = objectsOf(tiered);
+                    objects.keySet().removeIf(key -> CatalogKey.parse(key).isPresent());
+                    objects.putAll(earlier);
+                    objects.put(ownerOf(tiered) + "/99/0/1-1-0123456789abcdef", new byte[10]);
+
+                    assertThat(planOf(tiered, objects, Map.of()).warnings())
+                            .satisfiesExactly(
+                                    later ->
+                                            assertThat(later)
+                                                    .contains("from offset 2", "2 later segments"),
+                                    other ->
+                                            assertThat(other)
+                                                    .contains(
+                                                            "1 partition without a catalog",
+                                                            "/99/"));
+                });
+    }
+
+    @Test
+    void historyThatWasAttachedBeforeIsFoundWhereverItIs() {
+        run(
+                first -> {
+                    first.offload(2);
+                    TieredScript second = attachTo(startEmpty(first), first);
+                    second.offload(1);
+                    Map<String, byte[]> all = objectsOf(second);
+                    Map<String, byte[]> ofSecond = objectsOf(second);
+                    ofSecond.keySet().removeIf(key -> key.startsWith(ownerOf(first) + "/"));
+
+                    AttachPlan moved = planOf(second, all, Map.of());
+                    assertThat(attachedLocationsOf(moved))
+                            .containsExactly(moved.location(), moved.location());
+                    assertThat(moved.warnings()).isEmpty();
+
+                    all.remove(first.checks.referenced().first());
+                    AttachPlan apart = planOf(second, ofSecond, all);
+                    assertThat(attachedLocationsOf(apart)).containsExactly("s3://simulated/walrus");
+                    assertThat(apart.gaps()).containsExactly(gap(0, 1));
+
+                    AttachPlan unreachable = planOf(second, ofSecond, Map.of());
+                    assertThat(unreachable.gaps()).isEmpty();
+                    assertThat(unreachable.warnings())
+                            .singleElement()
+                            .asString()
+                            .contains("s3://simulated/walrus, which could not be checked");
+                });
+    }
+
+    private void run(Consumer<TieredScript> steps) {
+        TieredScript.run(
+                time,
+                tiered -> {
+                    tiered.cluster.levels.upgrade(FeatureLevel.NEWEST);
+                    steps.accept(tiered);
+                });
+    }
+
+    /** Reads a directory with the copied objects, while the original location has the others. */
+    private AttachPlan planOf(
+            TieredScript source, Map<String, byte[]> copied, Map<String, byte[]> original) {
+        try {
+            DirectoryStore copy = directoryWith(copied);
+            var others = new AttachedStores(location -> directoryWith(original));
+            var access = new StoreAccess(copy.toString(), others.beside(copy), Runnable::run);
+            return AttachPlan.read(access, Optional.of(ownerOf(source)), Map.of());
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    private DirectoryStore directoryWith(Map<String, byte[]> objects) throws IOException {
+        var store = new DirectoryStore(dir.resolve("copy-" + ++copies));
+        for (Map.Entry<String, byte[]> object : objects.entrySet()) {
+            store.create(object.getKey(), object.getValue());
+        }
+        return store;
+    }
+
+    private static Map<String, byte[]> objectsOf(TieredScript tiered) {
+        var objects = new TreeMap<String, byte[]>();
+        for (String key : tiered.store.keys()) {
+            tiered.store.stored(key).ifPresent(bytes -> objects.put(key, bytes));
+        }
+        return objects;
+    }
+
+    private static List<String> attachedLocationsOf(AttachPlan plan) {
+        return plan.topics().values().stream()
+                .flatMap(topic -> topic.partitions().values().stream())
+                .flatMap(PartitionCatalog::copies)
+                .filter(RemoteCopy::isAttached)
+                .map(RemoteCopy::location)
+                .toList();
+    }
+
+    private static String gap(long first, long last) {
+        return "the offsets %s to %s of %s@0".formatted(first, last, Script.TOPIC);
+    }
+
+    private static String ownerOf(TieredScript tiered) {
+        return tiered.cluster.consensus.state().tiering().orElseThrow().owner();
+    }
+}
