@@ -41,9 +41,14 @@ public final class LoadedJar {
         return run(jar, stdin, false, args);
     }
 
+    /** Also offers the commands that the node adds, such as {@code store}. Needs 0.5.0 or later. */
+    public static WalrusJar.Result runWithNodeCommands(Path jar, String... args) {
+        return run(jar, new byte[0], true, args);
+    }
+
     /** Runs a command that the node adds to this build's jar, such as {@code node drain}. */
     static WalrusJar.Result runNodeCommand(String... args) {
-        return run(WalrusJar.path(), new byte[0], true, args);
+        return runWithNodeCommands(WalrusJar.path(), args);
     }
 
     private static WalrusJar.Result run(

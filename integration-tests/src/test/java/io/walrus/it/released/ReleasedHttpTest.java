@@ -61,7 +61,7 @@ class ReleasedHttpTest {
             environment.put("WALRUS_CLUSTER_SECRET", "secret");
             environment.put("WALRUS_MONITOR_CHECK_MS", "100");
             flags.add("--tokens=" + Release.V0_3_0.file("tokens.json"));
-            flags.add("--object-store=" + dir.resolve("store"));
+            flags.add("--object-store=" + dir.resolve(release.commit() + "-store"));
         }
         node = JarNode.start(dir.resolve(release.commit()), environment, flags);
         try (var connection = new WireConnection(node.clientPort())) {

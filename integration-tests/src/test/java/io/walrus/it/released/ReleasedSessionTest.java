@@ -1,6 +1,7 @@
 package io.walrus.it.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.walrus.it.process.LoadedJar;
 import io.walrus.it.process.WalrusJar;
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -25,6 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ReleasedSessionTest {
 
     private static final String PROMPT = "$ walrus ";
+    private static final String REPEATED = " (repeated)";
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
     private static final Pattern EXIT = Pattern.compile("\\(exit (\\d+)\\)\n");
 
@@ -36,18 +39,21 @@ class ReleasedSessionTest {
     private final Set<String> launched = new HashSet<>();
 
     @TempDir private Path dir;
+    @TempDir private Path store;
 
     @ParameterizedTest
     @EnumSource
     void everyReleasedCommandAnswersInItsReleasedForm(Release release) throws IOException {
         var faults = new ArrayList<String>();
-        try (JarNode node = JarNode.start(dir, Map.of(), List.of())) {
+        List<String> flags =
+                release.isAtLeast(Release.V0_5_0) ? List.of("--object-store=" + store) : List.of();
+        try (JarNode node = JarNode.start(dir, Map.of(), flags)) {
             String session = "\n" + Files.readString(release.file("session.txt"));
             String[] runs =
                     session.replaceAll("\n(#.*)?(?=\n)", "").split("\n" + Pattern.quote(PROMPT));
             for (String run : List.of(runs).subList(1, runs.length)) {
                 String[] lines = (run.stripTrailing() + "\n").split("\n", 2);
-                String fault = fault(lines[1], run(lines[0], node));
+                String fault = check(lines[0], lines[1], node);
                 if (!fault.isEmpty()) {
                     faults.add("walrus " + lines[0] + ": " + fault);
                 }
@@ -56,8 +62,18 @@ class ReleasedSessionTest {
         assertThat(faults).isEmpty();
     }
 
+    private String check(String line, String expected, JarNode node) throws IOException {
+        if (!line.endsWith(REPEATED)) {
+            return fault(expected, run(line, node));
+        }
+        String command = line.replace(REPEATED, "");
+        return await(command)
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> fault(expected, run(command, node)), String::isEmpty);
+    }
+
     private JarCommand run(String line, JarNode node) throws IOException {
-        String[] parts = line.split(" <<< ");
+        String[] parts = line.replace("{store}", store.toString()).split(" <<< ");
         var args = new ArrayList<String>();
         if (!parts[0].startsWith("--addr")) {
             args.addAll(List.of("--addr", "127.0.0.1:" + node.clientPort()));
@@ -72,11 +88,12 @@ class ReleasedSessionTest {
                 || (COVER_THE_LAUNCHER.contains(command) && launched.add(command))) {
             return JarCommand.run(Map.of(), input, args);
         }
+        String[] words = args.toArray(String[]::new);
         WalrusJar.Result result =
-                LoadedJar.run(
-                        WalrusJar.path(),
-                        input.getBytes(StandardCharsets.UTF_8),
-                        args.toArray(String[]::new));
+                command.equals("store")
+                        ? LoadedJar.runWithNodeCommands(WalrusJar.path(), words)
+                        : LoadedJar.run(
+                                WalrusJar.path(), input.getBytes(StandardCharsets.UTF_8), words);
         return new JarCommand(result.exitCode(), result.out(), result.err());
     }
 
