@@ -1,5 +1,6 @@
 package io.walrus.it.data;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.walrus.client.WalrusClientOptions;
@@ -48,10 +49,12 @@ final class FixedCluster implements AutoCloseable {
     private static final String TOKEN = "token-of-operator";
 
     /**
-     * Links to the cluster's directory while it runs. The metadata contains the absolute path of
-     * the object store, so that path must be the same on every machine.
+     * Links to the cluster's directory while it runs. The metadata contains the absolute paths of
+     * the object store and of attached locations, so they must be the same on every machine.
      */
     private static final Path LINK = Path.of("/tmp/walrus-fixed-cluster");
+
+    static final Path STORE = LINK.resolve("store");
 
     private final FileChannel turn;
     private final String token;
@@ -154,7 +157,7 @@ final class FixedCluster implements AutoCloseable {
         if (isSecured(release)) {
             variables.put("WALRUS_CLUSTER_SECRET", "secret");
             variables.put("WALRUS_TOKENS_FILE", LINK.resolve("tokens.json").toString());
-            variables.put("WALRUS_OBJECT_STORE", LINK.resolve("store").toString());
+            variables.put("WALRUS_OBJECT_STORE", STORE.toString());
         }
         return variables;
     }
@@ -210,7 +213,8 @@ final class FixedCluster implements AutoCloseable {
             args.addAll(List.of("--token-file", LINK.resolve("token").toString()));
         }
         args.addAll(List.of(words));
-        WalrusJar.Result result = LoadedJar.run(WalrusJar.path(), args.toArray(String[]::new));
+        WalrusJar.Result result =
+                LoadedJar.runWithNodeCommands(WalrusJar.path(), args.toArray(String[]::new));
         if (result.exitCode() != 0) {
             throw new IOException(
                     "expected exit code 0 from %s, got %d: %s"
@@ -248,6 +252,11 @@ final class FixedCluster implements AutoCloseable {
                 .until(
                         () -> ask(turnOf, request),
                         reply -> !reply.startsWith(NO_LEADER) || System.nanoTime() - endNanos >= 0);
+    }
+
+    /** Sends a request that must succeed to the first node. */
+    void ok(String request) throws IOException {
+        assertThat(askUntilThereIsALeader(0, request)).as(request).startsWith("OK");
     }
 
     /**

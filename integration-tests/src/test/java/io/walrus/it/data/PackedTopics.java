@@ -36,8 +36,7 @@ final class PackedTopics {
     private static final String PADDING = " text".repeat(400);
 
     /** Each entry gets a segment. A merge leaves 16 segments alone, and must save another 32. */
-    private static final List<String> HISTORY =
-            IntStream.range(0, 80).mapToObj(n -> "day " + n).toList();
+    static final List<String> HISTORY = IntStream.range(0, 80).mapToObj(n -> "day " + n).toList();
 
     private final FixedCluster members;
 
@@ -47,18 +46,18 @@ final class PackedTopics {
 
     void write() throws IOException {
         for (String topic : NAMES) {
-            ok("REGISTER " + topic);
+            members.ok("REGISTER " + topic);
         }
         writeBatches();
         checkBatchesAreWhole();
-        ok("CONFIG folded remote.storage.enable=true local.retention.ms=0");
-        ok("CONFIG uploaded remote.storage.enable=true local.retention.ms=-1");
+        members.ok("CONFIG folded remote.storage.enable=true local.retention.ms=0");
+        members.ok("CONFIG uploaded remote.storage.enable=true local.retention.ms=-1");
         appendAndRoll("uploaded", "also local");
         for (String topic : LONG_TOPICS) {
             for (String value : HISTORY) {
                 appendAndRoll(topic, value);
             }
-            ok("COMMIT " + topic + " reader " + placeOf(topic, 2));
+            members.ok("COMMIT " + topic + " reader " + placeOf(topic, 2));
         }
     }
 
@@ -76,7 +75,7 @@ final class PackedTopics {
                 sent.forEach(result -> assertThat(result).succeedsWithin(TIMEOUT));
             }
         }
-        ok("ROLL batches");
+        members.ok("ROLL batches");
         List<Buffer> plain = batch(number).stream().map(Buffer::buffer).toList();
         List<TopicRecord> records =
                 batch(number + 1).stream().map(value -> TopicRecord.of("key", value)).toList();
@@ -144,7 +143,7 @@ final class PackedTopics {
             members.run("put", topic, "--expect-offset=" + HISTORY.size(), "continued");
         }
         appendAndRoll("uploaded", "continued");
-        ok("CONFIG uploaded local.retention.ms=0");
+        members.ok("CONFIG uploaded local.retention.ms=0");
         await().atMost(TIMEOUT)
                 .until(
                         () -> state("uploaded").getJsonArray("offloaded_segments"),
@@ -157,8 +156,8 @@ final class PackedTopics {
     }
 
     private void appendAndRoll(String topic, String value) throws IOException {
-        ok("PUT " + topic + " " + value);
-        ok("ROLL " + topic);
+        members.ok("PUT " + topic + " " + value);
+        members.ok("ROLL " + topic);
     }
 
     private String placeOf(String topic, int topicOffset) throws IOException {
@@ -171,10 +170,6 @@ final class PackedTopics {
 
     private JsonObject state(String topic) throws IOException {
         return new JsonObject(ask("STATE " + topic));
-    }
-
-    private void ok(String request) throws IOException {
-        assertThat(ask(request)).as(request).startsWith("OK");
     }
 
     private String ask(String request) throws IOException {

@@ -75,11 +75,11 @@ final class RecordTopics implements AutoCloseable {
     void write(Path dir) throws Exception {
         writeWithKafka();
         join(client.trim("orders@0", 2));
-        ok("COMMIT orders@1 kept 1 1");
-        ok("COMMIT orders@1 deleted 1 1");
-        ok("CURSDEL orders@1 deleted");
+        members.ok("COMMIT orders@1 kept 1 1");
+        members.ok("COMMIT orders@1 deleted 1 1");
+        members.ok("CURSDEL orders@1 deleted");
 
-        ok("REGISTER " + LONG_NAME);
+        members.ok("REGISTER " + LONG_NAME);
         join(client.append(LONG_NAME, Buffer.buffer("plain")));
         join(
                 client.appendRecord(
@@ -88,11 +88,11 @@ final class RecordTopics implements AutoCloseable {
                                 .withKey(Buffer.buffer(new byte[] {0, -2}))
                                 .withHeader("empty", (Buffer) null)));
 
-        ok("REGISTER numbered");
+        members.ok("REGISTER numbered");
         for (int sequence = 0; sequence < NUMBERED_RECORDS; sequence++) {
-            ok(appendNumbered(sequence));
+            members.ok(appendNumbered(sequence));
             if (sequence == 2) {
-                ok("ROLL numbered");
+                members.ok("ROLL numbered");
             }
         }
         writeMovedGroupWithDelayedRecord();
@@ -137,33 +137,33 @@ final class RecordTopics implements AutoCloseable {
 
     /** Leaves one record skipped by a move, one delayed, one done and one new. */
     private void writeMovedGroupWithDelayedRecord() throws IOException {
-        ok("REGISTER later");
-        ok("PUT later skipped");
+        members.ok("REGISTER later");
+        members.ok("PUT later skipped");
         join(client.appendRecord("later", TopicRecord.of("a", "delayed").withNotBefore(FUTURE)));
         join(client.appendRecord("later", TopicRecord.of("b", "done").withNotBefore(PAST)));
-        ok("GROUPSET later mail 1 0 0 letters");
-        ok("GROUPMOV later mail 1 1");
+        members.ok("GROUPSET later mail 1 0 0 letters");
+        members.ok("GROUPMOV later mail 1 1");
         assertThat(takeAndAcknowledge()).containsExactly("done");
-        ok("PUT later new");
+        members.ok("PUT later new");
     }
 
     /** The filler is deleted again, which keeps the directories small. */
     private void writeSharedFiles(Path dir) throws IOException {
-        ok("PARTS filler " + FILLER_PARTITIONS);
+        members.ok("PARTS filler " + FILLER_PARTITIONS);
         join(
                 Future.all(
                         IntStream.range(0, FILLER_PARTITIONS)
                                 .mapToObj(n -> client.put("filler@" + n, Buffer.buffer("x")))
                                 .toList()));
-        ok("PARTS small 2");
-        ok("PARTS small 4");
+        members.ok("PARTS small 2");
+        members.ok("PARTS small 4");
         for (int n = 0; n < 12; n++) {
             join(client.appendRecord("small@" + n % 4, TopicRecord.of("key " + n, "shared " + n)));
         }
-        ok("ROLL small@0");
-        ok("PUT small@0 shared, in the second segment");
+        members.ok("ROLL small@0");
+        members.ok("PUT small@0 shared, in the second segment");
         assertThat(ask("GET small@1")).isEqualTo("OK shared 1");
-        ok("DELETE filler");
+        members.ok("DELETE filler");
         for (int id = 1; id <= members.count(); id++) {
             File streams = dir.resolve("node" + id + "/log/streams").toFile();
             await().atMost(TIMEOUT)
@@ -246,8 +246,8 @@ final class RecordTopics implements AutoCloseable {
 
     /** Checks that the producer, the group and every partition continue where they were. */
     void checkWorkContinues() throws IOException {
-        ok(appendNumbered(NUMBERED_RECORDS - 1));
-        ok(appendNumbered(NUMBERED_RECORDS));
+        members.ok(appendNumbered(NUMBERED_RECORDS - 1));
+        members.ok(appendNumbered(NUMBERED_RECORDS));
         // Only the first append after a restore may leave a gap.
         assertThat(ask(appendNumbered(NUMBERED_RECORDS + 2))).startsWith("ERR OUT_OF_ORDER");
         assertThat(join(client.offsets("numbered")).end()).isEqualTo(NUMBERED_RECORDS + 1);
@@ -276,7 +276,7 @@ final class RecordTopics implements AutoCloseable {
     private List<String> takeAndAcknowledge() throws IOException {
         List<Delivery> taken = Delivery.parse(ask("TAKE later mail 100 100000 600000 30000"));
         for (Delivery one : taken) {
-            ok("ACK later mail 1 " + one.receipt(""));
+            members.ok("ACK later mail 1 " + one.receipt(""));
         }
         return taken.stream().map(Delivery::value).toList();
     }
@@ -284,10 +284,6 @@ final class RecordTopics implements AutoCloseable {
     private static String appendNumbered(int sequence) {
         return "APPENDR numbered 0 77 %d 1 %s"
                 .formatted(sequence, AcknowledgedEntries.withLength("\0record " + sequence));
-    }
-
-    private void ok(String request) throws IOException {
-        assertThat(ask(request)).as(request).startsWith("OK");
     }
 
     private String ask(String request) throws IOException {

@@ -12,6 +12,7 @@ import io.walrus.it.data.AcknowledgedEntries.Numbered;
 import io.walrus.it.data.AcknowledgedEntries.Topic;
 import io.walrus.it.data.AcknowledgedEntries.Trimmed;
 import io.walrus.it.released.Release;
+import io.walrus.node.storage.directory.ClusterRecovery;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
@@ -23,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.awaitility.core.ThrowingRunnable;
@@ -57,7 +59,8 @@ class ReleasedNodesTest {
                 "ee2936d/three-nodes-killed",
                 "0abdb27/three-nodes-killed",
                 "b16573b/three-nodes-killed",
-                "063f2d5a/three-nodes-killed"
+                "063f2d5a/three-nodes-killed",
+                "fdaf95058/three-nodes-killed"
             })
     void directoriesOfKilledNodesOpen(String name) throws Exception {
         findEverythingAndContinue(name);
@@ -69,7 +72,7 @@ class ReleasedNodesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"0abdb27", "b16573b", "063f2d5a"})
+    @ValueSource(strings = {"0abdb27", "b16573b", "063f2d5a", "fdaf95058"})
     void backupIsRestored(String commit) throws Exception {
         release = Release.of(commit);
         AcknowledgedEntries promised = promisedBy(release.commit() + "/three-nodes-killed");
@@ -90,6 +93,15 @@ class ReleasedNodesTest {
             members.run("restore", dir.resolve("backup").toString(), "--topic=orders", "--as=copy");
             assertThat(ask("COMMITS copy@0")).contains("\"shipping\":6");
             assertThat(ask("COMMITS copy@2")).contains("\"shipping\":8");
+        }
+    }
+
+    @Test
+    void objectStoreOfALostClusterIsAttached() throws Exception {
+        release = Release.V0_5_0;
+        unpack(release.commit() + "/three-nodes-killed", file -> !file.startsWith("node"));
+        try (FixedCluster empty = FixedCluster.embed(release, dir, 1, RecordTopics::nodeFlags)) {
+            new ObjectTopics(empty).attachAndCheck();
         }
     }
 
@@ -117,6 +129,12 @@ class ReleasedNodesTest {
                 checkBackupContinues();
             }
             members.stop();
+        }
+        if (hasObjectAndTenantTopics()) {
+            try (ClusterRecovery stopped = ClusterRecovery.open(dir.resolve("node1"))) {
+                ObjectTopics.checkMetadata(stopped.stored().state());
+                TenantTopics.checkMetadata(stopped.stored().state());
+            }
         }
         try (FixedCluster again = FixedCluster.embed(release, dir, promised.members(), flags)) {
             members = again;
@@ -173,6 +191,10 @@ class ReleasedNodesTest {
             new PackedTopics(members).check();
             StoredPolicy.check(members);
         }
+        if (hasObjectAndTenantTopics()) {
+            new ObjectTopics(members).check();
+            new TenantTopics(members).check();
+        }
     }
 
     private boolean hasTransactions() {
@@ -181,6 +203,10 @@ class ReleasedNodesTest {
 
     private boolean hasPackedTopicsAndUsers() {
         return release.isAtLeast(Release.V0_4_0);
+    }
+
+    private boolean hasObjectAndTenantTopics() {
+        return release.isAtLeast(Release.V0_5_0);
     }
 
     /** The directory that the release backed this cluster up to takes the next backup. */
@@ -199,15 +225,21 @@ class ReleasedNodesTest {
     }
 
     private void unpack(String name) throws IOException {
+        unpack(name, file -> true);
+    }
+
+    private void unpack(String name, Predicate<String> isWanted) throws IOException {
         try (InputStream in =
                         ReleasedNodesTest.class.getResourceAsStream("/data/" + name + ".zip");
                 ZipInputStream packed = new ZipInputStream(in)) {
             for (ZipEntry entry = packed.getNextEntry();
                     entry != null;
                     entry = packed.getNextEntry()) {
-                Path file = dir.resolve(entry.getName());
-                Files.createDirectories(file.getParent());
-                Files.copy(packed, file);
+                if (isWanted.test(entry.getName())) {
+                    Path file = dir.resolve(entry.getName());
+                    Files.createDirectories(file.getParent());
+                    Files.copy(packed, file);
+                }
             }
         }
     }
@@ -229,6 +261,10 @@ class ReleasedNodesTest {
         }
         if (hasPackedTopicsAndUsers()) {
             expected.addAll(PackedTopics.NAMES);
+        }
+        if (hasObjectAndTenantTopics()) {
+            expected.addAll(ObjectTopics.NAMES);
+            expected.addAll(TenantTopics.NAMES);
         }
         assertThat(JSON.readValue(ask("TOPICS"), String[].class))
                 .containsExactlyInAnyOrderElementsOf(expected);

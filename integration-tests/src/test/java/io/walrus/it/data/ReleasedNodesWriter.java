@@ -70,10 +70,14 @@ final class ReleasedNodesWriter {
                 var records = new RecordTopics(members)) {
             var writer = new ReleasedNodesWriter(dir, members);
             var packed = new PackedTopics(members);
-            packed.write();
+            var objects = new ObjectTopics(members);
             StoredPolicy.write(members);
+            new TenantTopics(members).write();
+            objects.write();
+            packed.write();
             writer.writeAll();
             records.write(dir);
+            objects.sliceAndClaim();
             new AcknowledgedEntries(
                             NODES,
                             writer.topics,
@@ -89,6 +93,7 @@ final class ReleasedNodesWriter {
             transactional.write();
             packed.awaitMerges();
             writer.moveCursorsUntilThereAreSnapshots();
+            objects.awaitCatalogs();
             transactional.moveCursorTo(TransactionalTopics.CURSOR_AT_BACKUP);
             members.run("backup", snapshots, "--with-passwords");
             transactional.moveCursorTo(TransactionalTopics.CURSOR_AT_KILL);
@@ -99,6 +104,8 @@ final class ReleasedNodesWriter {
 
         try (ClusterRecovery killed = ClusterRecovery.open(dir.resolve("node1"))) {
             PackedTopics.checkSegments(killed.stored().state());
+            ObjectTopics.checkMetadata(killed.stored().state());
+            TenantTopics.checkMetadata(killed.stored().state());
             Files.write(
                     to.resolve("state.json"),
                     new MetadataCodec().encodeState(killed.stored().state()));

@@ -57,9 +57,13 @@ final class TransactionalTopics {
     /** Leaves one native transaction and one of Kafka open. */
     void write() throws Exception {
         for (String topic : NAMES) {
-            ok("REGISTER " + topic);
+            members.ok("REGISTER " + topic);
         }
-        ok("APPENDB ticks " + CURSOR_AT_KILL + " " + withLength("tick").repeat(CURSOR_AT_KILL));
+        members.ok(
+                "APPENDB ticks "
+                        + CURSOR_AT_KILL
+                        + " "
+                        + withLength("tick").repeat(CURSOR_AT_KILL));
         writeCompressed();
         writeCompacted();
         writeNativeTransactions();
@@ -68,9 +72,9 @@ final class TransactionalTopics {
 
     private void writeCompressed() throws IOException {
         for (String page : PAGES) {
-            ok("PUT pages " + page);
+            members.ok("PUT pages " + page);
         }
-        ok("ROLL pages");
+        members.ok("ROLL pages");
         await().atMost(TIMEOUT)
                 .until(
                         () -> new JsonObject(ask("USAGE pages")),
@@ -83,7 +87,7 @@ final class TransactionalTopics {
         putPrices("a:2", "d:1");
         members.run("put", "prices", "--record-key", "b", "--null");
         putPrices("d:2");
-        ok(
+        members.ok(
                 "CONFIG prices cleanup.policy=compact min.cleanable.dirty.ratio=0 delete.retention.ms="
                         + Duration.ofDays(100_000).toMillis());
         awaitPrices("2 c=1", "3 a=2", "5 b=null", "6 d=2");
@@ -91,26 +95,26 @@ final class TransactionalTopics {
 
     /** Each transaction appends, moves a cursor and acknowledges the next invoice. */
     private void writeNativeTransactions() throws IOException {
-        ok("GROUPSET invoices paying 1 0 0 letters");
+        members.ok("GROUPSET invoices paying 1 0 0 letters");
         end(begin("committed"), "commit");
         end(begin("aborted"), "abort");
         String committed = begin("committed-later");
         String aborted = begin("aborted-later");
-        ok("ROLL payments");
+        members.ok("ROLL payments");
         end(committed, "commit");
         end(aborted, "abort");
         begin("open");
-        ok("ROLL payments");
+        members.ok("ROLL payments");
     }
 
     /** Returns the words that name the transaction in a request. */
     private String begin(String id) throws IOException {
-        ok("PUT invoices " + id);
+        members.ok("PUT invoices " + id);
         Delivery invoice = Delivery.parse(ask("TAKE invoices paying 1 1000 600000 30000")).get(0);
         String producer = init(id);
         append(producer, id);
-        ok("TXCURSOR invoices %s 1 1 %s".formatted(id, producer));
-        ok("TXACK invoices paying %s 1 %s".formatted(producer, invoice.receipt("")));
+        members.ok("TXCURSOR invoices %s 1 1 %s".formatted(id, producer));
+        members.ok("TXACK invoices paying %s 1 %s".formatted(producer, invoice.receipt("")));
         return producer;
     }
 
@@ -143,7 +147,7 @@ final class TransactionalTopics {
                 .pollInterval(Duration.ofMillis(50))
                 .until(
                         () -> {
-                            ok("COMMIT ticks reader 1 " + cursor.incrementAndGet());
+                            members.ok("COMMIT ticks reader 1 " + cursor.incrementAndGet());
                             return cursor.get() == offset;
                         });
     }
@@ -206,7 +210,7 @@ final class TransactionalTopics {
             String[] parts = record.split(":", 2);
             members.run("put", "prices", "--record-key", parts[0], parts[1]);
         }
-        ok("ROLL prices");
+        members.ok("ROLL prices");
     }
 
     private void awaitPrices(String... expected) {
@@ -246,15 +250,12 @@ final class TransactionalTopics {
     }
 
     private void append(String producer, String value) throws IOException {
-        ok("TXAPPEND payments 0 %s join 0 1 %s".formatted(producer, withLength("\0" + value)));
+        members.ok(
+                "TXAPPEND payments 0 %s join 0 1 %s".formatted(producer, withLength("\0" + value)));
     }
 
     private void end(String producer, String outcome) throws IOException {
         assertThat(ask("TXEND " + producer + " " + outcome)).startsWith("{");
-    }
-
-    private void ok(String request) throws IOException {
-        assertThat(ask(request)).as(request).startsWith("OK");
     }
 
     private String ask(String request) throws IOException {
