@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -34,8 +35,43 @@ final class BatchesAfterUpgrade {
         return List.copyOf(values);
     }
 
+    /**
+     * Produces one batch, and accepts it as a new member of the share group, which must not receive
+     * any earlier one again.
+     */
+    void roundTripThrough(String shareGroup) {
+        List<String> batch = produce();
+        try (var consumer = kafka.shareConsumer(TOPIC, shareGroup)) {
+            assertThat(KafkaClients.take(consumer, RECORDS, value -> AcknowledgeType.ACCEPT))
+                    .isEqualTo(batch);
+        }
+    }
+
     /** Produces and consumes one batch, and returns whether it reached the consumer compressed. */
     boolean roundTripStaysCompressed() {
+        int first = values.size();
+        List<String> batch = produce();
+        try (var consumer = kafka.consumer(Map.of())) {
+            var partition = new TopicPartition(TOPIC, 0);
+            consumer.assign(List.of(partition));
+            consumer.seek(partition, first);
+            List<String> read = new ArrayList<>();
+            Awaitility.await()
+                    .atMost(TIMEOUT)
+                    .pollInSameThread()
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(
+                            () -> {
+                                consumer.poll(Duration.ofMillis(100))
+                                        .forEach(record -> read.add(record.value()));
+                                return read.size() >= RECORDS;
+                            });
+            assertThat(read).isEqualTo(batch);
+            return bytesReceivedBy(consumer) < RECORDS * PADDING.length();
+        }
+    }
+
+    private List<String> produce() {
         int first = values.size();
         List<String> batch =
                 IntStream.range(first, first + RECORDS)
@@ -59,24 +95,7 @@ final class BatchesAfterUpgrade {
             sent.forEach(result -> assertThat(result).succeedsWithin(TIMEOUT));
         }
         values.addAll(batch);
-        try (var consumer = kafka.consumer(Map.of())) {
-            var partition = new TopicPartition(TOPIC, 0);
-            consumer.assign(List.of(partition));
-            consumer.seek(partition, first);
-            List<String> read = new ArrayList<>();
-            Awaitility.await()
-                    .atMost(TIMEOUT)
-                    .pollInSameThread()
-                    .pollInterval(Duration.ofMillis(1))
-                    .until(
-                            () -> {
-                                consumer.poll(Duration.ofMillis(100))
-                                        .forEach(record -> read.add(record.value()));
-                                return read.size() >= RECORDS;
-                            });
-            assertThat(read).isEqualTo(batch);
-            return bytesReceivedBy(consumer) < RECORDS * PADDING.length();
-        }
+        return batch;
     }
 
     private static double bytesReceivedBy(KafkaConsumer<?, ?> consumer) {

@@ -65,7 +65,8 @@ import org.junit.jupiter.api.io.TempDir;
  * each restart, and each mix of versions compacts a topic and takes a compressed batch. That
  * cluster requires a token throughout, and gets a user at level 10. With 0.4.0, the cluster is at
  * level 10, so batches stay compressed, and a {@link TieredLedger} runs too, whose history is
- * attached once the level is raised.
+ * attached once the level is raised. With 0.5.0, a share group consumes the batches, and each mix
+ * of versions attaches that history.
  *
  * <p>The tests of all releases but the newest have the tag {@code upgrades}.
  *
@@ -118,26 +119,42 @@ class RollingUpgradeTest {
     private final List<Runnable> awaitClients = new ArrayList<>();
 
     @Test
-    void fifthReleaseIsUpgradedAndRolledBackWithUsersAndTieredTopics() throws Exception {
-        Path released = jarOf(Release.V0_4_0);
-        Map<String, String> environment = useLighterLoad();
-        environment.put(
-                "WALRUS_OBJECT_STORE", Files.createDirectory(dir.resolve("store")).toString());
-        try (var nodes = FaultyCluster.startWithKafkaAndTokens(3, dir, environment, released);
+    void sixthReleaseIsUpgradedAndRolledBackWithShareGroupsAndAttachedTopics() throws Exception {
+        Path released = jarOf(Release.V0_5_0);
+        try (var nodes = startWithObjectStore(released);
                 var transactions = new TransactionsAfterUpgrade(nodes)) {
-            cluster = nodes;
-            Files.writeString(dir.resolve("token"), nodes.token());
+            TieredLedger ledger = newLedger(released);
             addTransactionsAndCompaction(transactions, released);
             BatchesAfterUpgrade batches = newBatches();
-            var ledger = new TieredLedger(nodes, released, dir);
-            ledger.create();
-            Runnable useNewFeatures =
-                    () -> {
-                        assertThat(batches.roundTripStaysCompressed()).isTrue();
-                        ledger.appendAndCheck();
-                    };
-            useNewFeatures.run();
-            awaitClients.add(useNewFeatures);
+            run(released, "group", "create", BatchesAfterUpgrade.TOPIC, "sharing");
+            batches.roundTripThrough("sharing");
+            awaitClients.add(ledger::appendAndCheck);
+            awaitClients.add(() -> batches.roundTripThrough("sharing"));
+            awaitClients.add(() -> ledger.attachWithEitherVersion(store()));
+
+            upgradeAndRollBack(Release.V0_5_0, released);
+
+            cluster.ids().forEach(this::upgrade);
+            raiseTheLevelFrom(11);
+            ledger.appendAndCheck();
+            batches.roundTripThrough("sharing");
+            ledger.attachAndCheck(store());
+            cluster.passed();
+        }
+    }
+
+    @Test
+    @Tag("upgrades")
+    void fifthReleaseIsUpgradedAndRolledBackWithUsersAndTieredTopics() throws Exception {
+        Path released = jarOf(Release.V0_4_0);
+        try (var nodes = startWithObjectStore(released);
+                var transactions = new TransactionsAfterUpgrade(nodes)) {
+            TieredLedger ledger = newLedger(released);
+            addTransactionsAndCompaction(transactions, released);
+            BatchesAfterUpgrade batches = newBatches();
+            assertThat(batches.roundTripStaysCompressed()).isTrue();
+            awaitClients.add(() -> assertThat(batches.roundTripStaysCompressed()).isTrue());
+            awaitClients.add(ledger::appendAndCheck);
 
             upgradeAndRollBack(Release.V0_4_0, released);
 
@@ -145,7 +162,7 @@ class RollingUpgradeTest {
             cluster.ids().forEach(this::upgrade);
             raiseTheLevelFrom(10);
             ledger.appendAndCheck();
-            ledger.attachAndCheck(dir.resolve("store"));
+            ledger.attachAndCheck(store());
             cluster.passed();
         }
     }
@@ -247,6 +264,25 @@ class RollingUpgradeTest {
         var environment = new HashMap<String, String>(NodesUnderTest.smallSegments(20, 10_000));
         environment.put("WALRUS_MONITOR_CHECK_MS", "500");
         return environment;
+    }
+
+    private FaultyCluster startWithObjectStore(Path released) throws IOException {
+        Map<String, String> environment = useLighterLoad();
+        environment.put("WALRUS_OBJECT_STORE", Files.createDirectory(store()).toString());
+        cluster = FaultyCluster.startWithKafkaAndTokens(3, dir, environment, released);
+        return cluster;
+    }
+
+    private Path store() {
+        return dir.resolve("store");
+    }
+
+    private TieredLedger newLedger(Path released) throws IOException {
+        Files.writeString(dir.resolve("token"), cluster.token());
+        var ledger = new TieredLedger(cluster, released, dir);
+        ledger.create();
+        ledger.appendAndCheck();
+        return ledger;
     }
 
     /** Up to 0.4.0, such a node fails every request for a Kafka group until it has stopped. */

@@ -16,7 +16,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.awaitility.core.ThrowingRunnable;
 
 /**
@@ -30,6 +32,7 @@ final class TieredLedger {
     private final Path released;
     private final Path dir;
     private final List<String> values = new ArrayList<>();
+    private final Map<String, List<String>> copies = new HashMap<>();
 
     /** The directory must contain the cluster's token in the file {@code token}. */
     TieredLedger(FaultyCluster cluster, Path released, Path dir) {
@@ -68,18 +71,54 @@ final class TieredLedger {
 
     /** Checks that the catalog also describes the objects that the release has uploaded. */
     void attachAndCheck(Path store) {
+        eventually(
+                () -> assertThat(listedEntries(WalrusJar.path(), store)).isEqualTo(values.size()));
+        assertThat(attach(WalrusJar.path(), store)).isEqualTo(values);
+    }
+
+    /**
+     * Attaches what the catalog lists so far, with the command of each version in turn, and reads
+     * the earlier copies again. This needs a release from 0.5.0 on.
+     */
+    void attachWithEitherVersion(Path store) {
+        copies.forEach((copy, attached) -> assertThat(read(copy)).as(copy).isEqualTo(attached));
+        Path jar = copies.size() % 2 == 0 ? released : WalrusJar.path();
+        eventually(() -> assertThat(listedEntries(jar, store)).isPositive());
+        assertThat(values).startsWith(attach(jar, store).toArray(String[]::new));
+    }
+
+    private List<String> attach(Path jar, Path store) {
+        String copy = "copy" + copies.size();
+        run(
+                jar,
+                1,
+                List.of(operator()),
+                "store",
+                "attach",
+                store.toString(),
+                "ledger",
+                "--as=" + copy);
+        List<String> attached = read(copy);
+        copies.put(copy, attached);
+        return attached;
+    }
+
+    private List<String> read(String topic) {
+        return asOperator("tail", topic, "--from=beginning").lines().toList();
+    }
+
+    private static int listedEntries(Path jar, Path store) {
         WalrusJar.Result result =
-                WalrusJar.run(
-                        WalrusJar.path(),
-                        "store",
-                        "attach",
-                        store.toString(),
-                        "ledger",
-                        "--as=copy",
-                        "--addr=127.0.0.1:" + cluster.clientPort(1),
-                        operator());
+                LoadedJar.runWithNodeCommands(
+                        jar, "store", "list", store.toString(), "--output=json");
         assertThat(result.exitCode()).as(result.err()).isZero();
-        assertThat(asOperator("tail", "copy", "--from=beginning").lines()).isEqualTo(values);
+        JsonObject listed = new JsonArray(result.out()).getJsonObject(0);
+        assertThat(listed.getJsonArray("unreadable_catalogs")).isEmpty();
+        return listed.getJsonArray("topics").stream()
+                .map(JsonObject.class::cast)
+                .filter(topic -> topic.getString("topic").equals("ledger"))
+                .mapToInt(topic -> topic.getInteger("offsets"))
+                .sum();
     }
 
     private void append(Path jar) {
@@ -130,7 +169,11 @@ final class TieredLedger {
         var args = new ArrayList<>(List.of(words));
         args.add("--addr=127.0.0.1:" + cluster.clientPort(node));
         args.addAll(login);
-        WalrusJar.Result result = LoadedJar.run(jar, args.toArray(String[]::new));
+        String[] line = args.toArray(String[]::new);
+        WalrusJar.Result result =
+                words[0].equals("store")
+                        ? LoadedJar.runWithNodeCommands(jar, line)
+                        : LoadedJar.run(jar, line);
         assertThat(result.exitCode()).as("%s: %s", args, result.err()).isZero();
         return result.out();
     }
