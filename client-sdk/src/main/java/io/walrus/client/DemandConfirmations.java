@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Two kinds of subscriber confirm an entry by returning from {@code onNext}: one with unbounded
  * demand, which gives no other sign, and one that has shown that it has no queue.
  *
+ * <p>No request follows the last entries of a subscription, so a normal end confirms them, unless
+ * the subscriber has shown that they may still be in its queue.
+ *
  * <p>Thread-safe. The lock guards all fields, and is not held while an entry is confirmed.
  */
 final class DemandConfirmations {
@@ -32,9 +35,13 @@ final class DemandConfirmations {
     private boolean isUnbounded;
     private boolean isCancelled;
 
-    /** The thread that is in {@code onNext}, until it requests more. */
+    /** The thread that is in {@code onNext}. */
     private @Nullable Thread delivering;
 
+    /** A request from outside {@code onNext} has confirmed an entry. */
+    private boolean isAsynchronous;
+
+    private boolean hasRequestedInCall;
     private boolean requestsInEveryCall = true;
 
     /** Two entries have arrived back to back, so a subscriber with a queue has had to use it. */
@@ -43,12 +50,13 @@ final class DemandConfirmations {
     synchronized void beforeNext(Settlement entry) {
         unconfirmed.add(entry);
         delivered++;
+        hasRequestedInCall = false;
         delivering = Thread.currentThread();
     }
 
     void afterNext(boolean isNextReady) {
         synchronized (this) {
-            requestsInEveryCall &= delivering == null;
+            requestsInEveryCall &= hasRequestedInCall;
             delivering = null;
             boolean isDone = isUnbounded || (requestsInEveryCall && hasSeenBurst);
             hasSeenBurst |= isNextReady;
@@ -60,19 +68,49 @@ final class DemandConfirmations {
 
     void onRequest(long amount) {
         synchronized (this) {
-            if (Thread.currentThread().equals(delivering)) {
-                delivering = null;
-            }
+            hasRequestedInCall |= isInOnNext();
             isUnbounded |= amount >= UNBOUNDED;
             replaced += Math.min(amount, delivered - replaced);
             markProcessed(replaced - 1);
+            isAsynchronous |= replaced > 1 && !isInOnNext();
         }
         confirmProcessed();
     }
 
-    /** Operators report a failure by cancelling, so nothing after this shows any progress. */
-    synchronized void onCancel() {
+    /**
+     * An operator such as {@code take} cancels inside {@code onNext}. So does one that has failed,
+     * which is why the current entry stays unconfirmed.
+     */
+    void onCancel() {
+        synchronized (this) {
+            if (isInOnNext() && !mayHaveQueued(delivered - 1)) {
+                markProcessed(delivered - 1);
+            }
+            isCancelled = true;
+        }
+        confirmProcessed();
+    }
+
+    /** The subscriber has thrown, so nothing after this shows any progress. */
+    synchronized void onFailure() {
         isCancelled = true;
+    }
+
+    /**
+     * Whether the completion of the stream confirms all its entries. The answer can change after
+     * the completion, because an operator still requests or cancels while it drains its queue.
+     */
+    synchronized boolean isConfirmedByCompletion() {
+        return !isCancelled && !mayHaveQueued(delivered);
+    }
+
+    /** Whether any of the first {@code count} entries may be waiting in the subscriber. */
+    private boolean mayHaveQueued(long count) {
+        return isAsynchronous && replaced < count;
+    }
+
+    private boolean isInOnNext() {
+        return Thread.currentThread().equals(delivering);
     }
 
     private void markProcessed(long count) {

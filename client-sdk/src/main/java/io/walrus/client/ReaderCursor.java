@@ -36,6 +36,7 @@ final class ReaderCursor {
     /** Where the last commit without an answer may have put it; null: there is none. */
     private Place perhaps;
 
+    private boolean passesUnconfirmed;
     private boolean isStored;
     private boolean serverSeeks = true;
     private Future<Void> underWay = Future.succeededFuture();
@@ -118,6 +119,15 @@ final class ReaderCursor {
         return done.future();
     }
 
+    /**
+     * Commits after the reader has ended, with or without the unconfirmed entries. A call without
+     * them moves the cursor back if an earlier call has passed them.
+     */
+    Future<Void> commitAtEnd(boolean withUnconfirmed) {
+        passesUnconfirmed = withUnconfirmed;
+        return commit();
+    }
+
     /** Completes when the requests so far have been answered. */
     Future<Void> idle() {
         return underWay;
@@ -162,7 +172,7 @@ final class ReaderCursor {
 
     private Future<Void> commitNow() {
         passFinishedWrites();
-        Place place = delivered;
+        Place place = passesUnconfirmed && !writes.isEmpty() ? writes.getLast().next() : delivered;
         if (place == null || place.equals(committed)) {
             return Future.succeededFuture();
         }

@@ -2,10 +2,15 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.lang.System.Logger.Level;
+import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +32,14 @@ final class StreamPublisher<E, V, T> implements Flow.Publisher<T> {
         /** Keeps an entry unfinished until it is settled. The stream's handler calls this. */
         Settlement defer(E entry);
 
+        /**
+         * Commits the cursor of a stream that has completed, as {@link ReaderCursor#commitAtEnd}
+         * does. Any thread may call this, and both arguments run on the stream's context.
+         */
+        default void commitAtEnd(BooleanSupplier withUnconfirmed, Runnable then) {
+            then.run();
+        }
+
         /** Completes when this stream, which has stopped, can no longer disturb a successor. */
         default Future<?> retire() {
             return Future.succeededFuture();
@@ -39,6 +52,11 @@ final class StreamPublisher<E, V, T> implements Flow.Publisher<T> {
         /** Confirms the entry if the failure is null, and otherwise rejects it. */
         Future<Void> settle(@Nullable Throwable failure);
     }
+
+    private static final int WARNINGS_MAX = 100;
+
+    /** Topics with their cursors. A program that polls creates a publisher for each poll. */
+    private static final Set<List<String>> WARNED = ConcurrentHashMap.newKeySet();
 
     private final Supplier<Feed<E>> feeds;
     private final Function<E, V> decode;
@@ -63,11 +81,27 @@ final class StreamPublisher<E, V, T> implements Flow.Publisher<T> {
             String topic,
             TopicReaderOptions options,
             Function<Entry, V> decode) {
+        boolean commits = !options.getCursor().isEmpty() && options.getCommitMillis() > 0;
+        if (commits) {
+            warnOnce(String.valueOf(topic), options.getCursor());
+        }
         return new StreamPublisher<Entry, V, V>(
-                readers(client, topic, options),
-                decode,
-                (entry, defer) -> entry,
-                !options.getCursor().isEmpty() && options.getCommitMillis() > 0);
+                readers(client, topic, options), decode, (entry, defer) -> entry, commits);
+    }
+
+    /** It warns in advance, because an unsafe subscriber can signal exactly as a safe one does. */
+    private static void warnOnce(String topic, String cursor) {
+        if (WARNED.size() < WARNINGS_MAX && WARNED.add(List.of(topic, cursor))) {
+            PullLoop.LOGGER.log(
+                    Level.WARNING,
+                    "The publisher of topic {0} moves the cursor {1} by the demand of its"
+                            + " subscriber, which does not always show what was processed."
+                            + " Operators such as flatMap and buffer can skip entries after a"
+                            + " failure, and next() repeats its entry. Use deliveryPublisher, and"
+                            + " confirm each entry.",
+                    topic,
+                    cursor);
+        }
     }
 
     /** Publishes entries that the subscriber confirms explicitly. */
@@ -108,6 +142,9 @@ final class StreamPublisher<E, V, T> implements Flow.Publisher<T> {
         /** Null once the subscription has ended, so that the subscriber can be collected. */
         private volatile Flow.@Nullable Subscriber<? super T> subscriber;
 
+        /** The stream has completed, and its cursor follows the subscriber's demand. */
+        private volatile boolean commitsAtEnd;
+
         StreamSubscription(Feed<E> feed) {
             this.feed = feed;
             this.stream = feed.stream();
@@ -118,7 +155,7 @@ final class StreamPublisher<E, V, T> implements Flow.Publisher<T> {
             stream.pause();
             given.onSubscribe(this);
             stream.exceptionHandler(this::end);
-            stream.endHandler(ended -> end(null));
+            stream.endHandler(ended -> complete());
             if (previous != null && previous.stream.isStopped()) {
                 // A retry operator subscribes again while the last commit is still in flight.
                 previous.feed.retire().onComplete(retired -> stream.handler(this::emit));
@@ -138,6 +175,7 @@ final class StreamPublisher<E, V, T> implements Flow.Publisher<T> {
             }
             // This also counts after the end, when an operator is still draining its queue.
             confirmations.onRequest(amount);
+            reviseLastCommit();
             stream.fetch(amount);
         }
 
@@ -146,6 +184,24 @@ final class StreamPublisher<E, V, T> implements Flow.Publisher<T> {
             confirmations.onCancel();
             subscriber = null;
             stream.handler(null);
+            reviseLastCommit();
+        }
+
+        /** The commit comes first, because a program may exit as soon as it sees the completion. */
+        private void complete() {
+            if (isConfirmedByDemand && subscriber != null) {
+                commitsAtEnd = true;
+                feed.commitAtEnd(confirmations::isConfirmedByCompletion, () -> end(null));
+            } else {
+                end(null);
+            }
+        }
+
+        /** A signal after the completion shows that the subscriber was still working. */
+        private void reviseLastCommit() {
+            if (commitsAtEnd) {
+                feed.commitAtEnd(confirmations::isConfirmedByCompletion, () -> {});
+            }
         }
 
         private void emit(E entry) {
@@ -159,7 +215,7 @@ final class StreamPublisher<E, V, T> implements Flow.Publisher<T> {
             try {
                 signal(item);
             } catch (Throwable thrown) {
-                confirmations.onCancel();
+                confirmations.onFailure();
                 throw thrown;
             }
             confirmations.afterNext(stream.hasBuffered());

@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collector;
 import java.util.stream.Stream;
@@ -352,6 +353,22 @@ public final class TopicReader implements ReadStream<Entry> {
             stream.wake();
             boolean commitsLater = options.getCommitMillis() > 0 && !stream.isStopped();
             return commitsLater || isRetired ? Future.succeededFuture() : cursor.commit();
+        }
+
+        @Override
+        public void commitAtEnd(BooleanSupplier withUnconfirmed, Runnable then) {
+            Runnable signal = () -> Contexts.dispatch(context, then);
+            Runnable commit =
+                    () ->
+                            commitUnlessRetired(withUnconfirmed.getAsBoolean())
+                                    .onComplete(done -> Contexts.run(context, signal));
+            Contexts.run(context, commit);
+        }
+
+        private Future<Void> commitUnlessRetired(boolean withUnconfirmed) {
+            return isRetired
+                    ? Future.succeededFuture()
+                    : eachCursor(cursor -> cursor.commitAtEnd(withUnconfirmed));
         }
 
         @Override

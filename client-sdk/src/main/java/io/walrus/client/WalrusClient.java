@@ -621,9 +621,16 @@ public interface WalrusClient {
      * that reader's context. Cancelling the subscription stops the reader.
      *
      * <p>With a named cursor, a request for n more entries confirms up to n of the oldest ones.
-     * With unbounded demand, an entry is confirmed when {@code onNext} returns. Cancellation and
-     * completion confirm nothing. If the subscriber filters, reorders or queues entries without
-     * back-pressure, use {@link #deliveryPublisher}, which is always exact.
+     * With unbounded demand, an entry is confirmed when {@code onNext} returns. A cancel from
+     * inside {@code onNext} confirms the entries before the current one, and a completion confirms
+     * all entries. Neither applies while a subscriber that requests from outside {@code onNext} has
+     * entries outstanding. Any other cancel confirms nothing, and undoes what a completion has
+     * confirmed.
+     *
+     * <p>Demand does not always show what was processed. A subscriber that keeps entries after
+     * {@code onNext} has returned, as {@code buffer} and {@code flatMap} do, can skip them after a
+     * failure. One that cancels at its first entry receives it again. This method therefore logs
+     * one warning for each cursor. Prefer {@link #deliveryPublisher}, which is always exact.
      */
     default Flow.Publisher<Entry> publisher(String topic, TopicReaderOptions options) {
         return StreamPublisher.ofEntries(this, topic, options, entry -> entry);

@@ -3,6 +3,7 @@ package io.walrus.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class DemandConfirmationsTest {
@@ -67,6 +68,49 @@ class DemandConfirmationsTest {
         deliver(TopicReader.UNCONFIRMED_MAX, () -> {});
 
         assertThat(confirmed).isOne();
+    }
+
+    @Test
+    void cancelInsideOnNextConfirmsTheEarlierEntriesEvenAfterARequest() {
+        demand.onRequest(5);
+        deliver(4, () -> {});
+        deliver(
+                1,
+                () -> {
+                    demand.onRequest(1);
+                    demand.onCancel();
+                });
+
+        assertThat(confirmed).isEqualTo(4);
+    }
+
+    @Test
+    void cancelFromAnotherThreadDuringOnNextConfirmsNothing() {
+        demand.onRequest(5);
+        deliver(4, () -> {});
+        deliver(1, () -> CompletableFuture.runAsync(demand::onCancel).join());
+
+        assertThat(confirmed).isZero();
+    }
+
+    @Test
+    void normalEndDoesNotConfirmAKnownQueue() {
+        demand.onRequest(8);
+        deliver(8, () -> {});
+        demand.onRequest(3);
+        assertThat(demand.isConfirmedByCompletion()).isFalse();
+
+        deliver(1, demand::onCancel);
+        assertThat(confirmed).isEqualTo(2);
+    }
+
+    @Test
+    void completionConfirmsAQueueThatWasDrained() {
+        demand.onRequest(8);
+        deliver(8, () -> {});
+        demand.onRequest(8);
+
+        assertThat(demand.isConfirmedByCompletion()).isTrue();
     }
 
     private void deliver(int entries, Runnable onNext) {

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static reactor.adapter.JdkFlowAdapter.flowPublisherToFlux;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.helpers.test.AssertSubscriber;
@@ -41,7 +44,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 
 /** What the publishers commit and acknowledge under the operators of Reactor and Mutiny. */
@@ -130,12 +135,81 @@ class PublishersTest {
     }
 
     @Test
-    void completionDoesNotConfirmQueuedEntries() {
+    void takeResumesAtTheEntryDuringWhichItCancelled() {
+        fill(20);
+        var poll =
+                flowPublisherToFlux(numbers().publisher(options))
+                        .map(entry -> entry.value())
+                        .take(5)
+                        .collectList();
+
+        assertThat(poll.block(LIMIT)).startsWith(0);
+        assertThat(poll.block(LIMIT)).startsWith(4);
+        assertThat(poll.block(LIMIT)).startsWith(8);
+    }
+
+    @Test
+    void completionCommitsEveryPartitionBeforeItIsSignalled() {
         fill(10);
+        await(app.client.setPartitions(app.topic, 2));
+        await(app.client.append(app.topic + "@1", Buffer.buffer("a")));
 
         subscribe(app.client.publisher(app.topic, options), 256).awaitCompletion(LIMIT);
 
-        assertThat(cursorOf(app.topic)).isZero();
+        assertThat(cursorOf(app.topic + "@0")).isEqualTo(10);
+        assertThat(cursorOf(app.topic + "@1")).isOne();
+    }
+
+    @Test
+    void failureInAQueueAfterTheCompletionMovesTheCursorBack() {
+        fill(10);
+        var publisher = app.client.publisher(app.topic, options);
+        Sinks.Empty<Void> work = Sinks.empty();
+        var pipeline =
+                flowPublisherToFlux(publisher)
+                        .concatMap(entry -> work.asMono(), 32)
+                        .then()
+                        .toFuture();
+        until(() -> cursorOf(app.topic) == 10);
+
+        work.tryEmitError(bug).orThrow();
+
+        assertThat(pipeline).failsWithin(LIMIT);
+        assertThat(flowPublisherToFlux(publisher).count().block(LIMIT)).isEqualTo(10);
+    }
+
+    @Test
+    void failedStreamDoesNotCountAsCompleted() {
+        app.fill("7", "8", "nine");
+        var publisher = numbers().publisher(options);
+
+        subscribe(publisher, 256).awaitFailure(LIMIT);
+
+        assertThat(subscribe(publisher, 256).awaitFailure(LIMIT).getItems()).hasSize(2);
+    }
+
+    @Test
+    void warnsOnceForACursorThatDemandMoves() {
+        var logger = (Logger) LoggerFactory.getLogger("io.walrus.client");
+        var log = new ListAppender<ILoggingEvent>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            app.client.publisher(app.topic, new TopicReaderOptions());
+            app.client.deliveryPublisher(app.topic, options);
+            app.client.publisher(app.topic, options.setCursor("poller"));
+            numbers().publisher(options);
+        } finally {
+            logger.detachAppender(log);
+        }
+
+        assertThat(log.list)
+                .map(ILoggingEvent::getFormattedMessage)
+                .filteredOn(message -> message.contains("deliveryPublisher"))
+                .singleElement()
+                .asString()
+                .contains(app.topic, "cursor poller");
     }
 
     @Test
