@@ -106,6 +106,12 @@
       <artifactId>url-connection-client</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Codec.json loads it by name. The node's tests cover the codec without it. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.module</groupId>
+      <artifactId>jackson-module-kotlin</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- An old program in these tests calls the command line, which walrus-node does not bring. -->
     <dependency>
       <groupId>info.picocli</groupId>

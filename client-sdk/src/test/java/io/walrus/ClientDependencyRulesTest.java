@@ -105,7 +105,7 @@ class ClientDependencyRulesTest {
     static final ArchRule onlyTheJsonCodecUsesDatabind =
             noClasses()
                     .that()
-                    .haveNameNotMatching(".*\\.Jackson(Json|Defaults)(\\$.*)?")
+                    .haveNameNotMatching(".*\\.Jackson(Json|Defaults|Losses|Properties)(\\$.*)?")
                     .should()
                     .dependOnClassesThat()
                     .resideInAPackage("com.fasterxml.jackson.databind..");

@@ -63,8 +63,12 @@ public interface Codec<T> {
      * {@code Optional}, and skips unknown fields. Otherwise it follows the settings of Vert.x's
      * {@code DatabindCodec.mapper()}, without changing them.
      *
-     * <p>The codec decodes each value that it has encoded, and throws {@link
-     * IllegalArgumentException} if the value cannot be read back as its type.
+     * <p>Kotlin's data classes need {@code jackson-module-kotlin}, which is used if it is present.
+     *
+     * <p>The codec decodes each value that it has encoded, encodes the result again, and throws
+     * {@link IllegalArgumentException} if a field was lost or changed. It cannot check state that
+     * Jackson does not write. A Java class that only lacks a constructor for Jackson is written
+     * with a warning. Decoding throws for an object that has only unknown fields.
      *
      * @throws IllegalStateException if the application does not have Jackson Databind
      */

@@ -10,10 +10,15 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.Module;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyName;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies.NamingBase;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.BasicDeserializerFactory;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
+import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
 import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.BasicSerializerFactory;
@@ -33,7 +38,11 @@ import java.time.YearMonth;
 import java.time.ZonedDateTime;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +57,7 @@ final class JacksonDefaults {
     private static final String TIME_MODULE =
             "com.fasterxml.jackson.datatype.jsr310.JavaTimeModule";
     private static final String OPTIONAL_MODULE = "com.fasterxml.jackson.datatype.jdk8.Jdk8Module";
+    private static final String KOTLIN_MODULE = "com.fasterxml.jackson.module.kotlin.KotlinModule";
     private static final int TYPES_MAX = 1_000;
 
     /** The module writes these as numbers by default, which loses their offsets and zones. */
@@ -69,11 +79,26 @@ final class JacksonDefaults {
     private static final LRUMap<Type, Copy> COPIES = new LRUMap<>(16, TYPES_MAX);
 
     /** The settings are those parts of the original that are replaced when it is configured. */
-    private record Copy(List<Object> settings, ObjectMapper mapper) {}
+    private record Copy(List<Object> settings, Mappers mappers) {}
+
+    /**
+     * The mappers of a codec.
+     *
+     * @param kotlin the plain mapper with Kotlin's module, if that could be added. It renames and
+     *     reorders fields, so it writes only the values that the plain mapper would damage.
+     * @param skipsUnasked whether they skip unknown fields although the application's mapper does
+     *     not
+     */
+    record Mappers(ObjectMapper plain, @Nullable ObjectMapper kotlin, boolean skipsUnasked) {
+
+        ObjectMapper best() {
+            return kotlin != null ? kotlin : plain;
+        }
+    }
 
     private JacksonDefaults() {}
 
-    static ObjectMapper mapperFor(Type type) {
+    static Mappers mappersFor(Type type) {
         ObjectMapper original = DatabindCodec.mapper();
         List<Object> settings =
                 List.of(
@@ -85,15 +110,36 @@ final class JacksonDefaults {
                         original.getFactory().getParserFeatures());
         Copy copy = COPIES.get(type);
         if (copy == null || !copy.settings().equals(settings)) {
-            copy = new Copy(settings, extend(original));
+            ObjectMapper plain = extend(original.copy(), original);
+            boolean isStrict =
+                    original.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+            copy = new Copy(settings, new Mappers(plain, withKotlin(original), isStrict));
             COPIES.put(type, copy);
         }
-        return copy.mapper();
+        return copy.mappers();
     }
 
-    private static ObjectMapper extend(ObjectMapper original) {
-        ObjectMapper copy =
-                original.copy().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+    static boolean isKotlin(Class<?> type) {
+        return Arrays.stream(type.getDeclaredAnnotations())
+                .anyMatch(one -> one.annotationType().getName().equals("kotlin.Metadata"));
+    }
+
+    static boolean hasKotlinModule(ObjectMapper mapper) {
+        return mapper.getRegisteredModuleIds().contains(KOTLIN_MODULE);
+    }
+
+    private static @Nullable ObjectMapper withKotlin(ObjectMapper original) {
+        ObjectMapper copy = original.copy();
+        if (!register(copy, KOTLIN_MODULE)) {
+            return null;
+        }
+        DeserializationConfig config = copy.getDeserializationConfig();
+        copy.setConfig(config.withAppendedAnnotationIntrospector(new JavaBeanAliases(config)));
+        return extend(copy, original);
+    }
+
+    private static ObjectMapper extend(ObjectMapper copy, ObjectMapper original) {
+        copy.disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
         copy.registerModule(
                 new SimpleModule("walrus-records").setDeserializerModifier(new RecordHelpers()));
         register(copy, OPTIONAL_MODULE);
@@ -206,6 +252,40 @@ final class JacksonDefaults {
                 TypeSerializer typeIds)
                 throws IOException {
             selected.serializeWithType(value, out, provider, typeIds);
+        }
+    }
+
+    /** Lets Kotlin's {@code isBlocked} be read from "blocked", which is its name as a JavaBean. */
+    private static final class JavaBeanAliases extends NopAnnotationIntrospector {
+
+        private static final long serialVersionUID = 1;
+        private static final Pattern RENAMED = Pattern.compile("(?:is|(\\p{Ll}))(\\p{Lu}+)(.*)");
+
+        private final DeserializationConfig config;
+
+        JavaBeanAliases(DeserializationConfig config) {
+            this.config = config;
+        }
+
+        @Override
+        public @Nullable List<PropertyName> findPropertyAliases(Annotated annotated) {
+            if (!(annotated instanceof AnnotatedMember member)
+                    || !isKotlin(member.getDeclaringClass())) {
+                return null;
+            }
+            String implicit = config.getAnnotationIntrospector().findImplicitPropertyName(member);
+            Matcher parts = RENAMED.matcher(implicit != null ? implicit : member.getName());
+            if (!parts.matches()) {
+                return null;
+            }
+            // Jackson lowers all leading capitals of a getter, so xCoord becomes "xcoord".
+            String start = parts.group(1) != null ? parts.group(1) : "";
+            String alias = start + parts.group(2).toLowerCase(Locale.ROOT) + parts.group(3);
+            return List.of(
+                    PropertyName.construct(
+                            config.getPropertyNamingStrategy() instanceof NamingBase naming
+                                    ? naming.translate(alias)
+                                    : alias));
         }
     }
 
