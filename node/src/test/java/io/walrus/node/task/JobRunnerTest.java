@@ -142,7 +142,7 @@ final class JobRunnerTest {
         wait =
                 job.outcomes
                         .progress()
-                        .during(timers.delay(200_000))
+                        .during(new Throttle(timers, 1).after(200))
                         .thenCompose(over -> new CompletableFuture<>());
         change("a");
 

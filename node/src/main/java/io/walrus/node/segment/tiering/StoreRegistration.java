@@ -11,9 +11,11 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.remote.OwnerNames;
 import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.EscapingLogger;
 import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.Failures;
+import io.walrus.node.task.JobOutcomes;
 import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.node.task.Scheduler;
@@ -51,6 +53,7 @@ public final class StoreRegistration implements MaintainedPart {
     private final MetadataService metadata;
     private final RemoteStore remote;
     private final ClaimRenewal claims;
+    private final JobOutcomes outcomes;
     private final Ticker ticker = new Ticker(this::tick);
     private final FailureLog failures = new FailureLog(() -> "using the object store");
     private final AtomicBoolean isChecking = new AtomicBoolean();
@@ -67,6 +70,12 @@ public final class StoreRegistration implements MaintainedPart {
         this.metadata = metadata;
         this.remote = remote;
         this.claims = new ClaimRenewal(metadata, remote, scheduler);
+        this.outcomes =
+                new JobOutcomes(
+                        remote.failingWork(),
+                        new ClusterClock(scheduler),
+                        "checking",
+                        "the marker and the claims");
         remote.watch(scheduler::nanoTime, this::retry);
     }
 
@@ -149,7 +158,9 @@ public final class StoreRegistration implements MaintainedPart {
         if (location.isPresent() && isChecking.compareAndSet(false, true)) {
             checked = stateOf(view);
             announce(view, location.get());
-            Stages.onComplete(check(view), (done, failure) -> ended(failure == null));
+            Stages.onComplete(
+                    outcomes.watch("", "", () -> check(view).thenRun(() -> {})),
+                    (done, failure) -> ended(failure == null));
         }
         return false;
     }
