@@ -144,7 +144,7 @@ public enum HealthCode {
     OBJECT_STORE_UNUSABLE(
             Severity.RISK,
             "Node {node} cannot use the object store",
-            "New segments stay on the nodes, and reads of offloaded history may fail; run 'walrus doctor' with that node's settings"),
+            "Reads of its history may fail. If it is the cluster's own store, new segments stay on the nodes; run 'walrus doctor' with that node's settings"),
     OBJECT_STORE_DISPUTED(
             Severity.RISK,
             "Node {node} has found that another cluster uses the same objects in the object store",

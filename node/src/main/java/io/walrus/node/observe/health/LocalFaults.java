@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 /** Collects the faults that a node's parts have recorded. It touches neither disk nor network. */
 public final class LocalFaults {
 
+    /** A reason names at most this many attached locations. */
+    private static final int LOCATIONS_MAX = 3;
+
     private LocalFaults() {}
 
     public static List<HealthReason> of(
@@ -38,7 +41,7 @@ public final class LocalFaults {
         store.failingWork().current().stream()
                 .limit(1)
                 .forEach(first -> faults.add(ofJob(node, first)));
-        Optional<String> storeProblem = store.remote().problem();
+        Optional<String> storeProblem = problemOf(store.remote());
         ofObjectStore(node, store.remote()).ifPresent(faults::add);
         ofOwnership(node, store.remote().ownership()).ifPresent(faults::add);
         List<TopicFailure> stuck =
@@ -51,13 +54,25 @@ public final class LocalFaults {
 
     /** A store that fails a probe explains all the work that fails. */
     public static Optional<HealthReason> ofObjectStore(int node, RemoteStore remote) {
-        return remote.problem()
+        return problemOf(remote)
                 .map(why -> HealthReason.of(HealthCode.OBJECT_STORE_UNUSABLE, node, why))
                 .or(
                         () ->
                                 remote.failingWork().current().stream()
                                         .findFirst()
                                         .map(first -> reasonOf(node, first)));
+    }
+
+    private static Optional<String> problemOf(RemoteStore remote) {
+        Stream<String> attached =
+                remote.attached().problems().entrySet().stream()
+                        .limit(LOCATIONS_MAX)
+                        .map(
+                                one ->
+                                        "the attached location %s cannot be read: %s"
+                                                .formatted(one.getKey(), one.getValue()));
+        return Stream.concat(remote.problem().stream(), attached)
+                .reduce((first, second) -> first + "; " + second);
     }
 
     private static HealthReason reasonOf(int node, FailingWork.Failure failure) {

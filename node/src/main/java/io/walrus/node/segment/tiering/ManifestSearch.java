@@ -125,7 +125,7 @@ public final class ManifestSearch {
                 && tiering.orElseThrow().garbage().entrySet().stream()
                         .filter(one -> one.getValue() == Tiering.Garbage.EXPIRED_WITH_PIECES)
                         .flatMap(one -> ObjectKey.parse(one.getKey()).stream())
-                        .anyMatch(this::overlaps);
+                        .anyMatch(range::overlaps);
     }
 
     private boolean isOwn() {
@@ -142,14 +142,20 @@ public final class ManifestSearch {
         return owners;
     }
 
-    private void readListing(String owner) throws IOException {
-        // A manifest is listed under its first segment.
+    /**
+     * Returns where the objects that overlap a range can be. A manifest is under its first segment.
+     */
+    static List<String> prefixesAround(ObjectKey range, String owner) {
         int earliest = Math.max(0, range.first() - OldSegments.FOLDED_PARTS_MAX);
         var wider = new ObjectKey(owner, range.topicId(), earliest, range.last(), range.random());
+        return wider.prefixesOf(owner).toList();
+    }
+
+    private void readListing(String owner) throws IOException {
         var found = new HashMap<Integer, List<Item>>();
-        for (String prefix : wider.prefixesOf(owner).toList()) {
+        for (String prefix : prefixesAround(range, owner)) {
             for (Item item : objects.list(prefix)) {
-                ObjectKey key = ObjectKey.parse(item.key()).filter(this::overlaps).orElse(null);
+                ObjectKey key = ObjectKey.parse(item.key()).filter(range::overlaps).orElse(null);
                 if (key != null && key.first() < key.last()) {
                     Manifest.read(objects, item.key())
                             .ifPresent(other -> other.pieces().forEach(this::add));
@@ -208,12 +214,6 @@ public final class ManifestSearch {
                 && copies.stream().mapToLong(RemoteCopy::records).sum() == lost.records()
                 && copies.stream().mapToLong(RemoteCopy::timestampMillisMax).max().orElseThrow()
                         == lost.timestampMillisMax();
-    }
-
-    private boolean overlaps(ObjectKey other) {
-        return other.topicId() == range.topicId()
-                && other.first() <= range.last()
-                && range.first() <= other.last();
     }
 
     private boolean isUnpublished(String key) {

@@ -8,6 +8,7 @@ import io.walrus.metadata.TieringCommand;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.tiering.ObjectPass.Target;
 import io.walrus.node.storage.remote.Manifest;
+import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.Pace;
 import java.util.List;
 import java.util.Optional;
@@ -157,6 +158,11 @@ final class ObjectAudit {
 
     /** This is refused if the object has merely expired, so that never counts as a loss. */
     private CompletionStage<Void> mark(Target target) {
+        RemoteStore remote = node.store().remote();
+        if (target.row().isOffloaded() && remote.isForeign(target.copy().key())) {
+            remote.suspect(target.place().topic(), target.copy().key());
+            throw Reason.CHANGED.refusal("its object is unreadable, but may only have expired");
+        }
         SegmentMetadata row = target.row();
         var id = new SegmentId(target.place().topic(), row.number());
         return node.apply(new TieringCommand.MarkCopy(id, target.copy().key(), true));

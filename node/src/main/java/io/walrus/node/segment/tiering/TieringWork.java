@@ -39,6 +39,8 @@ public final class TieringWork implements MaintainedPart {
                         uploads,
                         new Uploader(node.forJob(), uploads, transfers),
                         new LocalRetention(node.forJob(), transfers, witnesses, catalogs),
+                        new AttachedProbes(node.forJob()),
+                        new ObjectTriage(node.forJob()),
                         new MissingObjects(node.forJob(), transfers),
                         new GarbageDeletion(node.forJob()),
                         catalogs,

@@ -61,6 +61,7 @@ public final class RemoteReads implements CopyReads {
     private record NextEntry(long offset) implements DescriptionCache.Item {}
 
     private final MetadataService metadata;
+    private final RemoteStore remote;
     private final Executor workers;
     private final DescriptionCache cache;
     private final Downloads downloads;
@@ -75,6 +76,7 @@ public final class RemoteReads implements CopyReads {
             MemoryBudget budget,
             Scheduler scheduler) {
         this.metadata = metadata;
+        this.remote = remote;
         this.workers = workers;
         this.cache = local.descriptions().cache();
         this.downloads = new Downloads(remote, budget, scheduler);
@@ -398,6 +400,8 @@ public final class RemoteReads implements CopyReads {
      * it.
      */
     private Runnable markMissing(SegmentId segment, String key) {
-        return () -> metadata.propose(new TieringCommand.MarkCopy(segment, key, true));
+        return remote.isForeign(key)
+                ? () -> remote.suspect(segment.topic(), key)
+                : () -> metadata.propose(new TieringCommand.MarkCopy(segment, key, true));
     }
 }

@@ -3,7 +3,6 @@ package io.walrus.node.storage.remote;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.ObjectStores;
 import io.walrus.internal.store.RangeReader;
-import io.walrus.internal.store.StoreException;
 import io.walrus.metadata.RemoteCopy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +10,12 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * Reads the keys of the form {@code LOCATION#KEY} from the stores of other clusters, and passes all
@@ -28,6 +33,9 @@ public final class AttachedStores {
 
     private final RemoteStore.Opener opener;
     private final Map<String, ObjectStore> opened = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** By {@linkplain #ownerOf owner}, since a location may have lost the marker of only one. */
+    private final Map<String, StoreWatch> watches = new ConcurrentSkipListMap<>();
 
     public AttachedStores(RemoteStore.Opener opener) {
         this.opener = opener;
@@ -67,6 +75,40 @@ public final class AttachedStores {
         };
     }
 
+    /** Returns the {@code LOCATION#OWNER} with which an attached key or prefix begins. */
+    public static String ownerOf(String key) {
+        int end = key.indexOf('/', key.indexOf(RemoteCopy.LOCATION_END));
+        return end < 0 ? key : key.substring(0, end);
+    }
+
+    /**
+     * Sets the owners whose faults count as {@link #problems}. One thread at a time may call it.
+     *
+     * @param onFault gets the owner after each request that has failed or was slow
+     */
+    public void watchOnly(Set<String> owners, LongSupplier clockNanos, Consumer<String> onFault) {
+        watches.keySet().retainAll(owners);
+        for (String owner : owners) {
+            var watch = new StoreWatch();
+            watch.start(clockNanos, () -> onFault.accept(owner));
+            watches.putIfAbsent(owner, watch);
+        }
+    }
+
+    public boolean isWatched(String owner) {
+        return watches.containsKey(owner);
+    }
+
+    /** Returns why each location that is down, slow or refusing cannot be read. */
+    public SortedMap<String, String> problems() {
+        var problems = new TreeMap<String, String>();
+        watches.forEach(
+                (owner, watch) ->
+                        watch.problem()
+                                .ifPresent(why -> problems.put(RemoteCopy.locationOf(owner), why)));
+        return problems;
+    }
+
     /** Returns a store for all keys. It asks for the cluster's own only when a key needs that. */
     ObjectStore beside(StoreWatch.Request<ObjectStore> own) {
         return new Combined(own);
@@ -104,14 +146,25 @@ public final class AttachedStores {
     }
 
     /** As in the cluster's own store, absence counts only beside the marker of the key's owner. */
-    private static void requireMarker(ObjectStore store, String key) throws IOException {
-        String marker = RemoteStore.markerOf(key.split("/", 2)[0]);
-        if (store.find(marker, 1).isEmpty()) {
-            throw new StoreException(
-                    StoreException.Kind.REFUSED,
-                    "the marker object %s is not in %s; check that every node reaches that bucket, or mounts that directory"
-                            .formatted(marker, store));
+    MarkedStore marked(String owner) throws IOException {
+        // A location that is only being tried must not affect health.
+        StoreWatch watch = watches.getOrDefault(owner, new StoreWatch());
+        ObjectStore store =
+                watch.step(StoreWatch.Access.READ, () -> open(RemoteCopy.locationOf(owner)));
+        return new MarkedStore(store, RemoteCopy.withoutLocation(owner), watch);
+    }
+
+    /** Only the probe waits for a location that hangs, because all stores share the threads. */
+    private ObjectStore storeOf(String key) throws IOException {
+        String owner = ownerOf(key);
+        StoreWatch watch = watches.get(owner);
+        if (watch != null && watch.isHanging()) {
+            throw new IOException(
+                    "the attached location "
+                            + RemoteCopy.locationOf(key)
+                            + " has stopped answering");
         }
+        return marked(owner);
     }
 
     private final class Combined implements ObjectStore {
@@ -128,17 +181,7 @@ public final class AttachedStores {
             if (location.isEmpty()) {
                 return own.send().read(key, position, length, reader);
             }
-            ObjectStore store = open(location);
-            String there = RemoteCopy.withoutLocation(key);
-            try {
-                return store.read(there, position, length, reader);
-            } catch (IOException failure) {
-                if (!StoreException.is(StoreException.Kind.NOT_FOUND, failure)) {
-                    throw failure;
-                }
-                requireMarker(store, there);
-                return store.read(there, position, length, reader);
-            }
+            return storeOf(key).read(RemoteCopy.withoutLocation(key), position, length, reader);
         }
 
         @Override
@@ -147,10 +190,7 @@ public final class AttachedStores {
             if (location.isEmpty()) {
                 return own.send().list(prefix);
             }
-            ObjectStore store = open(location);
-            String there = RemoteCopy.withoutLocation(prefix);
-            requireMarker(store, there);
-            return store.list(there).stream()
+            return storeOf(prefix).list(RemoteCopy.withoutLocation(prefix)).stream()
                     .map(
                             item ->
                                     new Item(

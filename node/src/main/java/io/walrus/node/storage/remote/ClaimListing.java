@@ -1,7 +1,10 @@
 package io.walrus.node.storage.remote;
 
+import io.walrus.internal.store.ObjectStore;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.StoreClaims;
 import io.walrus.metadata.Tiering;
+import java.io.IOException;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -23,6 +26,17 @@ import java.util.stream.Stream;
 public record ClaimListing(Tiering tiering, List<String> keys) {
     private static final Pattern CLAIM = Pattern.compile("[^/]+/claims/(\\d{1,18})-[0-9a-z]+");
     private static final Pattern HEIR = Pattern.compile("[^/]+/claims/heir-([0-9a-z-]+)");
+
+    /**
+     * Lists the clusters that have adopted an owner's objects, with the owner's location if any.
+     */
+    public static List<String> heirsOf(ObjectStore store, String owner) throws IOException {
+        String location = owner.substring(0, owner.indexOf(RemoteCopy.LOCATION_END) + 1);
+        return store.list(prefixOf(owner)).stream()
+                .flatMap(item -> heirIn(RemoteCopy.withoutLocation(item.key())))
+                .map(location::concat)
+                .toList();
+    }
 
     static String prefixOf(String owner) {
         return owner + "/claims/";

@@ -57,6 +57,11 @@ public record ObjectKey(String owner, long topicId, int first, int last, String 
                 .isPresent();
     }
 
+    /** Returns whether another key, of any owner, shares a segment with this one. */
+    public boolean overlaps(ObjectKey other) {
+        return other.topicId == topicId && other.first <= last && first <= other.last;
+    }
+
     /** Returns the prefixes of an owner's keys that this key may cover. */
     public Stream<String> prefixesOf(String anyOwner) {
         return IntStream.rangeClosed(first / GROUP_SEGMENTS, last / GROUP_SEGMENTS)

@@ -3,6 +3,7 @@ package io.walrus.node.storage.remote;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.ObjectStores;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.Tiering;
 import io.walrus.node.storage.remote.StoreWatch.Access;
 import io.walrus.node.task.FailingWork;
@@ -17,6 +18,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -62,6 +64,7 @@ public final class RemoteStore {
     private volatile Optional<Setup> setup = Optional.empty();
     private volatile Optional<ClaimListing> claims = Optional.empty();
     private volatile boolean isClosed;
+    private volatile BiConsumer<String, String> onSuspected = (partition, key) -> {};
     private final StoreWatch watch = new StoreWatch();
     private final FailingWork failingWork = new FailingWork(IOException.class::isInstance);
     private final Map<String, ObjectStore> opened = new ConcurrentHashMap<>();
@@ -215,6 +218,39 @@ public final class RemoteStore {
                     marked(tiering).probe();
                     return true;
                 });
+    }
+
+    public AttachedStores attached() {
+        return attached;
+    }
+
+    /** Like {@link #probe}, for an owner in the form {@code LOCATION#OWNER}. */
+    public CompletionStage<?> probeAttached(String owner) {
+        return submit(
+                Lane.READS,
+                () -> {
+                    attached.marked(owner).requireMarker();
+                    return true;
+                });
+    }
+
+    /** Returns whether another cluster may delete an object although this one refers to it. */
+    public boolean isForeign(String key) {
+        return setup.flatMap(one -> one.view().get().tiering())
+                .filter(tiering -> owns(tiering, RemoteCopy.withoutLocation(key)))
+                .isEmpty();
+    }
+
+    /**
+     * Reports a foreign object that is absent or damaged. It is not marked, as it may have expired.
+     */
+    public void suspect(String partition, String key) {
+        onSuspected.accept(partition, key);
+    }
+
+    /** Supplies the listener for {@link #suspect}, which must not block. */
+    public void whenSuspected(BiConsumer<String, String> listener) {
+        onSuspected = listener;
     }
 
     /** Fails all calls that have not begun, and closes the store. */

@@ -5,14 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.PartitionCommand;
+import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.TopicName;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.observe.health.LocalFaults;
 import io.walrus.node.storage.remote.ClaimListing;
+import io.walrus.node.storage.remote.RemoteStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,6 +54,53 @@ final class StoreEvidenceTest {
         cutOff(Set.of(3));
         nodes.runFor(20_000);
         assertThat(nodes.row(1).isOffloaded()).isTrue();
+    }
+
+    @Test
+    void lossInOnePartitionRevealsThatInTheOthers() throws IOException {
+        nodes.apply(
+                new PartitionCommand.AddPartitions(
+                        TOPIC,
+                        nodes.topic(TOPIC).id(),
+                        1,
+                        List.of(MetadataCommand.Placement.single(1))));
+        String second = TopicName.ofPartition(TOPIC, 1);
+        nodes.seal(second);
+        nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_MILLIS, "0");
+        nodes.runFor(5_000);
+        for (String lost : nodes.keys()) {
+            nodes.objects.delete(lost);
+        }
+
+        nodes.apply(new TieringCommand.MarkCopy(new SegmentId(TOPIC, 1), key, true));
+        nodes.runFor(2_000);
+
+        assertThat(nodes.topic(second).firstSegment().isMissing(nodes.metadata.view())).isTrue();
+    }
+
+    @Test
+    void onlyTheProbeWaitsForAnAttachedLocationThatHangs() {
+        RemoteStore remote = nodes.store(1).remote();
+        var nanos = new AtomicLong();
+        remote.attached().watchOnly(Set.of("/old#own"), nanos::get, owner -> {});
+        nodes.fault =
+                (node, request) -> {
+                    nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
+                    throw new IOException("timed out");
+                };
+        nodes.requests.clear();
+
+        for (int i = 0; i < 3; i++) {
+            var unused = remote.call(RemoteStore.Lane.READS, store -> store.read("/old#" + key));
+        }
+        nodes.runFor(100);
+        assertThat(nodes.requests).hasSize(1);
+        assertThat(remote.attached().problems()).containsOnlyKeys("/old");
+        assertThat(remote.problem()).isEmpty();
+
+        var unused = remote.probeAttached("/old#own");
+        nodes.runFor(100);
+        assertThat(remote.attached().problems()).isEmpty();
     }
 
     @Test
