@@ -24,7 +24,7 @@ final class JobRunnerTest {
     private final List<String> turns = new ArrayList<>();
     private final List<String> forgotten = new ArrayList<>();
     private final JobRunner job = new Job();
-    private CompletionStage<?> wait = CompletableFuture.completedStage(null);
+    private CompletionStage<?> turnEnd = CompletableFuture.completedStage(null);
     private ToLongFunction<String> turn = partition -> JobRunner.NEVER;
 
     @BeforeEach
@@ -116,7 +116,7 @@ final class JobRunnerTest {
     @Test
     void hangingTurnIsReportedUntilItEnds() {
         var answer = new CompletableFuture<Boolean>();
-        wait = answer;
+        turnEnd = answer;
         runFor(90_000);
         change("a", "b");
         runFor(50_000);
@@ -139,7 +139,7 @@ final class JobRunnerTest {
 
     @Test
     void longTurnHangsOnlyAfterItsProgressHasEnded() {
-        wait =
+        turnEnd =
                 job.outcomes
                         .progress()
                         .during(new Throttle(timers, 1).after(200))
@@ -185,7 +185,7 @@ final class JobRunnerTest {
         protected CompletionStage<Long> takeTurn(String partition) {
             turns.add(partition);
             long millis = turn.applyAsLong(partition);
-            return wait.thenApply(over -> millis);
+            return turnEnd.thenApply(over -> millis);
         }
 
         @Override
