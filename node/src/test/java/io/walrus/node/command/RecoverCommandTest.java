@@ -118,15 +118,15 @@ class RecoverCommandTest {
             await().atMost(Duration.ofSeconds(30)).until(() -> firstSegment(node).isOffloaded());
         }
 
+        assertThat(recover(root.resolve("node"), NO_TERMINAL, "--yes")).as(output).isZero();
+        assertThat(output).contains("add --adopt-objects");
+        assertHistoryIsReadable(false);
+
         assertThat(recover(root.resolve("node"), NO_TERMINAL, "--yes", "--adopt-objects"))
                 .as(output)
                 .isZero();
         assertThat(output).contains("The objects are adopted");
         assertHistoryIsReadable(true);
-
-        assertThat(recover(root.resolve("node"), NO_TERMINAL, "--yes")).as(output).isZero();
-        assertThat(output).contains("add --adopt-objects");
-        assertHistoryIsReadable(false);
     }
 
     @Test

@@ -84,12 +84,7 @@ public record RecoveryPlan(
         NodeMetadata survivor =
                 kept.getOrDefault(nodeId, new NodeMetadata(nodeId, "", "", 0, storeId, 0));
         Optional<Tiering> tiering =
-                last.tiering()
-                        .map(
-                                old ->
-                                        old.inheritedBy(
-                                                ownerAfter(last, nodeId, newClusterId),
-                                                adoptsObjects));
+                last.tiering().map(old -> inherited(last, nodeId, newClusterId, adoptsObjects));
         ClusterMetadata alone =
                 withUnheldOffloaded(
                         withMembers(
@@ -105,13 +100,15 @@ public record RecoveryPlan(
     }
 
     /** The former cluster may still be running, so the two must not share an owner. */
-    private static String ownerAfter(ClusterMetadata last, int nodeId, String newClusterId) {
+    private static Tiering inherited(
+            ClusterMetadata last, int nodeId, String newClusterId, boolean adopts) {
         Tiering old = last.tiering().orElseThrow();
+
         UUID hash =
                 UUID.nameUUIDFromBytes(
                         (old.owner() + "/" + newClusterId).getBytes(StandardCharsets.UTF_8));
-        return OwnerNames.ofRecovery(
-                HexFormat.of().toHexDigits(hash.getLeastSignificantBits()), nodeId, last);
+        String random = HexFormat.of().toHexDigits(hash.getLeastSignificantBits());
+        return old.inheritedBy(OwnerNames.ofRecovery(random, nodeId, last, adopts), adopts);
     }
 
     /** Offloads the uploaded segments that the survivor lacks. */

@@ -86,7 +86,7 @@ public final class RecoverySummary {
                 List.of(
                         "Uploaded segments stay readable, unless the former cluster has deleted them since.",
                         tiering.hasAdopted()
-                                ? "The objects are adopted, and deleted when they expire, except those that the former cluster only read. This destroys the history of any other cluster that still reads them."
+                                ? "The objects are adopted, and deleted when they expire, except those that the former cluster had left to another. This destroys the history of any other cluster that still reads them."
                                 : "None of them is ever deleted, not even by retention. To allow that, add --adopt-objects, or run 'walrus store claim --adopt-objects' later.",
                         "Objects that this node has not heard of are neither read nor deleted."));
     }

@@ -1,7 +1,6 @@
 package io.walrus.node.storage.remote;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.Tiering;
 import java.util.List;
 import java.util.function.BiPredicate;
@@ -21,7 +20,8 @@ import java.util.regex.Pattern;
  * before its recovery. The node ID creates the marker.
  */
 public final class OwnerNames {
-    private static final Pattern REPLACEMENT = Pattern.compile("[0-9a-f]{16}(-r-n\\d+)?");
+    private static final String RECOVERED = "[0-9a-f]{16}";
+    private static final Pattern REPLACEMENT = Pattern.compile(RECOVERED + "(-r-n\\d+)?");
 
     private OwnerNames() {}
 
@@ -35,14 +35,18 @@ public final class OwnerNames {
         return of(random + "-r", nodeId);
     }
 
-    /** Returns a name for the cluster that a node recovers from the last state of a lost one. */
-    public static String ofRecovery(String random, int nodeId, ClusterMetadata lost) {
-        Tiering tiering = lost.tiering().orElseThrow();
+    /**
+     * Returns a name for the cluster that a node recovers from its last state. An operator may
+     * check the data after a recovery, and repeat it with an adoption before other nodes join. A
+     * cluster without claims has no other way to adopt.
+     */
+    public static String ofRecovery(
+            String random, int nodeId, ClusterMetadata last, boolean adopts) {
+        Tiering lost = last.tiering().orElseThrow();
         boolean repeatsRecovery =
-                isReplacement(tiering.owner())
-                        && lost.featureLevel() >= FeatureLevel.OWNERSHIP
-                        && tiering.claims().number() == 0;
-        return tiering.hasAdopted() || repeatsRecovery ? of(random, nodeId) : random;
+                lost.owner().matches(RECOVERED)
+                        && (lost.claims().number() == 0 || (adopts && last.nodes().size() == 1));
+        return lost.hasAdopted() || repeatsRecovery ? of(random, nodeId) : random;
     }
 
     public static boolean namesNode(String owner, int nodeId) {

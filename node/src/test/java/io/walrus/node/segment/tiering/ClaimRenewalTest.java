@@ -157,12 +157,19 @@ final class ClaimRenewalTest {
         Cluster staging = original.recovered(false);
         run(1, staging);
 
-        assertAdoptsOnly(staging.recovered(true), staging);
+        Cluster recovered = staging.recovered(false);
+        run(1, recovered);
+        recovered.claim(true);
+
+        assertAdoptsOnly(recovered, staging);
     }
 
     @Test
-    void recoveryThatIsRepeatedBeforeTheStartCanStillAdopt() {
-        Cluster recovered = original.recovered(false).recovered(true);
+    void recoveryCanBeRepeatedWithAnAdoptionBeforeOtherNodesJoin() {
+        Cluster checked = original.recovered(false);
+        run(1, checked);
+
+        Cluster recovered = checked.recovered(true);
         run(1, recovered);
 
         assertThat(recovered.canDelete()).isTrue();
