@@ -81,8 +81,9 @@ public record RemoteCopy(
     }
 
     /**
-     * Returns whether the object is another cluster's. This one only reads it, and never folds or
-     * deletes it. That requires {@link FeatureLevel#OWNERSHIP}.
+     * Returns whether the object was uploaded for another topic, usually by another cluster. It is
+     * never folded, and does not expire with this segment. That requires {@link
+     * FeatureLevel#OWNERSHIP}.
      */
     public boolean isAttached() {
         return key.contains(LOCATION_END);

@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -22,6 +23,7 @@ import java.util.stream.Stream;
  * @param formerOwners the owners of the clusters from which this one was recovered or copied
  * @param hasAdopted whether an operator has allowed this cluster to delete their objects too
  * @param claims what distinguishes this cluster from a copy with the same owner
+ * @param deleting the garbage whose deletion may have begun, so that it can no longer be attached
  */
 public record Tiering(
         String location,
@@ -31,7 +33,8 @@ public record Tiering(
         SortedMap<String, Garbage> garbage,
         List<String> formerOwners,
         boolean hasAdopted,
-        StoreClaims claims) {
+        StoreClaims claims,
+        List<String> deleting) {
     /** The node that is writing an object, and the segment for which it does so. */
     public record Upload(int nodeId, long boot, SegmentId segment, long topicId, long generation) {}
 
@@ -56,6 +59,29 @@ public record Tiering(
         garbage = ClusterMetadata.shared(garbage);
         formerOwners = List.copyOf(formerOwners);
         Objects.requireNonNull(claims, "claims");
+        deleting = List.copyOf(deleting);
+    }
+
+    /** Creates the state of a cluster that has recorded no deletion. */
+    public Tiering(
+            String location,
+            String owner,
+            SortedMap<String, Upload> uploads,
+            SortedMap<String, Upload> revoked,
+            SortedMap<String, Garbage> garbage,
+            List<String> formerOwners,
+            boolean hasAdopted,
+            StoreClaims claims) {
+        this(
+                location,
+                owner,
+                uploads,
+                revoked,
+                garbage,
+                formerOwners,
+                hasAdopted,
+                claims,
+                List.of());
     }
 
     /** Creates the state of a cluster that has made no claim. */
@@ -95,7 +121,10 @@ public record Tiering(
         return isBelow(owner, key);
     }
 
-    /** Returns whether the cluster may delete a key once it is garbage. */
+    /**
+     * Returns whether a key has the cluster's name, or a former one after an adoption. The nodes
+     * delete no other key, and also spare those that a lost predecessor did not own.
+     */
     public boolean owns(String key) {
         return isBelowOwner(key)
                 || (hasAdopted && formerOwners.stream().anyMatch(former -> isBelow(former, key)));
@@ -148,12 +177,39 @@ public record Tiering(
                 ended.revoked,
                 ended.garbage,
                 Stream.concat(formerOwners.stream(), Stream.of(owner)).toList(),
-                adopts);
+                adopts,
+                StoreClaims.NONE,
+                deleting);
     }
 
     Tiering withClaims(StoreClaims next) {
         return new Tiering(
-                location, owner, uploads, revoked, garbage, formerOwners, hasAdopted, next);
+                location,
+                owner,
+                uploads,
+                revoked,
+                garbage,
+                formerOwners,
+                hasAdopted,
+                next,
+                deleting);
+    }
+
+    /** Records further deletions, and drops those of keys that are not garbage. */
+    Tiering withDeleting(Collection<String> keys) {
+        var next = new TreeSet<>(deleting);
+        next.addAll(keys);
+        next.retainAll(garbage.keySet());
+        return new Tiering(
+                location,
+                owner,
+                uploads,
+                revoked,
+                garbage,
+                formerOwners,
+                hasAdopted,
+                claims,
+                List.copyOf(next));
     }
 
     boolean mayWrite(String key) {
@@ -199,8 +255,12 @@ public record Tiering(
         return with(uploads, revoked, ClusterMetadata.with(garbage, key, reason));
     }
 
-    Tiering withoutGarbage(String key) {
-        return with(uploads, revoked, ClusterMetadata.without(garbage, key));
+    Tiering withoutGarbage(Collection<String> keys) {
+        SortedMap<String, Garbage> rest = garbage;
+        for (String key : keys) {
+            rest = ClusterMetadata.without(rest, key);
+        }
+        return with(uploads, revoked, rest).withDeleting(List.of());
     }
 
     private Tiering with(
@@ -215,6 +275,7 @@ public record Tiering(
                 nextGarbage,
                 formerOwners,
                 hasAdopted,
-                claims);
+                claims,
+                deleting);
     }
 }

@@ -146,6 +146,18 @@ public sealed interface TieringCommand extends MetadataCommand {
      */
     record MarkManifestLost(SegmentId segment, String key) implements OfCopy {}
 
+    /** Records that a node may now delete these keys. It ignores those that are not garbage. */
+    record BeginDeletion(List<String> keys) implements TieringCommand {
+        public BeginDeletion {
+            keys = List.copyOf(keys);
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.RESILIENCE;
+        }
+    }
+
     /**
      * Forgets garbage whose objects have been deleted. It ignores keys that the cluster does not
      * own.

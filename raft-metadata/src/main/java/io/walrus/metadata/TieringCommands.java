@@ -51,11 +51,9 @@ final class TieringCommands {
                 tiering = tiering.withRevoked(key);
             }
         } else if (command instanceof TieringCommand.ForgetObjects forget) {
-            for (String key : forget.keys()) {
-                if (tiering.owns(key)) {
-                    tiering = tiering.withoutGarbage(key);
-                }
-            }
+            tiering = tiering.withoutGarbage(forget.keys().stream().filter(tiering::owns).toList());
+        } else if (command instanceof TieringCommand.BeginDeletion deletion) {
+            tiering = tiering.withDeleting(deletion.keys());
         }
         return Commands.changed(state.withTiering(tiering));
     }

@@ -172,6 +172,18 @@ final class TieringCommandsTest {
     }
 
     @Test
+    void onlyDeletionsOfGarbageAreRecordedAndTheySurviveANewOwner() throws IOException {
+
+        GoldenCommands.assertMatch(
+                "deletions-level-12.jsonl",
+                state.view,
+                List.of(
+                        new MetadataCommand.DeleteTopic("a", id),
+                        new TieringCommand.BeginDeletion(List.of(KEY, "o/unknown")),
+                        new TieringCommand.ChangeOwner("o", "p", true)));
+    }
+
+    @Test
     void formerOwnersGarbageIsKeptUntilItIsAdopted() {
         state.apply(state.begin(OTHER, "o/2"), state.removeBefore(new SegmentId("a", 2)));
         var forget = new ForgetObjects(List.of(KEY, "o/2"));

@@ -1,10 +1,12 @@
 package io.walrus.it.simulation;
 
+import io.vertx.core.Future;
 import io.walrus.cli.backup.BackupCommands;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.RangeReader;
 import io.walrus.internal.store.StoreException;
 import io.walrus.node.command.store.AttachPlan;
+import io.walrus.node.command.store.AttachRun;
 import io.walrus.node.command.store.StoreAccess;
 import io.walrus.node.command.store.StoreContents;
 import io.walrus.node.storage.remote.PartitionCatalog;
@@ -57,6 +59,16 @@ final class StoredCatalogs implements ObjectStore {
                 .flatMap(history -> history.partitions().values().stream())
                 .filter(catalog -> catalog.topic().name().equals(topic))
                 .findFirst();
+    }
+
+    /** Starts the requests of {@code walrus store attach}. */
+    static Future<Boolean> attach(Clients target, AttachPlan plan) {
+        return BlockingClient.start(
+                target,
+                link -> {
+                    new AttachRun(plan, retrying(link)).run();
+                    return true;
+                });
     }
 
     /** Repeats each request through a failover, as the command does. */

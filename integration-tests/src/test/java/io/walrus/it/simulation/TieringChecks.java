@@ -114,7 +114,7 @@ final class TieringChecks {
      * Any node may drop the replicas once a copy is published, so it must be whole from then on.
      */
     private void check(SegmentMetadata segment, RemoteCopy copy) {
-        if (copy.isAttached() || !begun.contains(copy.object().key())) {
+        if (!begun.contains(RemoteCopy.withoutLocation(copy.object().key()))) {
             // The cluster that has written it may delete it at any time.
             return;
         }
@@ -255,17 +255,27 @@ final class TieringChecks {
         Set<String> leaked = store.keys();
         cluster.consensus.state().tiering().orElseThrow().keysWith(List.of()).forEach(leaked::add);
         leaked.removeIf(key -> !owns(key) || isMarker(key));
-        leaked.removeAll(referenced());
+        Set<String> referenced = referenced();
+        leaked.removeAll(referenced);
         leaked.removeAll(writtenByCopies);
-        // A manifest stays for as long as it lists objects that the cluster has not adopted.
+        // A manifest stays for as long as it lists objects that are attached, or were not adopted.
         leaked.removeIf(
                 key -> !manifests.getOrDefault(key, List.of()).stream().allMatch(this::owns));
+        leaked.removeIf(
+                key ->
+                        expiresWithPieces(key)
+                                && piecesOf(key).stream().anyMatch(referenced::contains));
         return leaked.isEmpty()
                 ? Optional.empty()
                 : Optional.of("no node deletes and forgets " + leaked);
     }
 
-    /** Returns the keys of all objects that the segments need. */
+    private boolean expiresWithPieces(String key) {
+        return cluster.consensus.state().tiering().orElseThrow().garbage().get(key)
+                == Tiering.Garbage.EXPIRED_WITH_PIECES;
+    }
+
+    /** Returns the keys of all objects that the segments need, without their locations. */
     SortedSet<String> referenced() {
         return cluster.consensus.state().topics().values().stream()
                 .flatMap(topic -> topic.segments().stream())
@@ -275,9 +285,9 @@ final class TieringChecks {
     }
 
     Stream<String> keysOf(RemoteCopy copy) {
+        String key = RemoteCopy.withoutLocation(copy.object().key());
         return Stream.concat(
-                Stream.of(copy.object().key()),
-                copy.isManifest() ? piecesOf(copy.key()).stream() : Stream.empty());
+                Stream.of(key), copy.isManifest() ? piecesOf(key).stream() : Stream.empty());
     }
 
     List<String> piecesOf(String manifest) {

@@ -263,6 +263,7 @@ public final class MetadataCodec {
         fields.putIfAbsent("tiering", fields.nullNode());
         if (fields.get("tiering") instanceof ObjectNode tiering) {
             tiering.putIfAbsent("claims", JSON.valueToTree(StoreClaims.NONE));
+            tiering.putIfAbsent("deleting", fields.arrayNode());
         }
         ClusterMetadata rest = JSON.treeToValue(fields, ClusterMetadata.class);
         return new ClusterMetadata(

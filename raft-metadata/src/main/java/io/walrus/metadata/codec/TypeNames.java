@@ -104,10 +104,11 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<String, String> cursorCreators,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CatalogCheckpoint> catalog) {}
 
-    /** A store without claims is written as level 10 wrote it. */
+    /** A store without claims and deletions is written as level 10 wrote it. */
     record OfTiering(
             @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = Default.class)
-                    StoreClaims claims) {}
+                    StoreClaims claims,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> deleting) {}
 
     /** Jackson leaves out whatever this equals, so that earlier releases can read the state. */
     static final class Default {

@@ -36,6 +36,7 @@ import io.walrus.node.storage.remote.AttachedStores;
 import io.walrus.node.storage.remote.ObjectKey;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.storage.remote.StagedObjects;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Stages;
@@ -194,6 +195,10 @@ public final class Restores implements MaintainedPart {
                     "the cluster would have",
                     (long) TopicKind.countedIn(metadata.view()) + begin.partitions());
         }
+        if (command instanceof OperationsCommand.StagePartition stage
+                && stage.partition().hasAttachedSegments()) {
+            return propose(stage).thenCompose(staged -> requireUndeleted(stage.partition()));
+        }
         return Upgrades.propose(metadata, command)
                 .thenCompose(
                         outcome ->
@@ -208,6 +213,22 @@ public final class Restores implements MaintainedPart {
     private CompletionStage<Void> checkMayBegin(RestoreStep.Begin begin, RestoreRequest request) {
         begin.partitions().ifPresent(count -> checkLimit("the backup has", count));
         return checkEmpty(request);
+    }
+
+    private CompletionStage<Void> requireUndeleted(TopicMetadata staged) {
+        return upToDate()
+                .thenCompose(
+                        view ->
+                                StagedObjects.findDeleted(store.remote(), view, staged)
+                                        .exceptionallyCompose(this::unreadable))
+                .thenAccept(deleted -> deleted.ifPresent(Restores::refuseDeleted));
+    }
+
+    private static void refuseDeleted(String key) {
+        throw new RefusedException(
+                ErrorCode.BAD_REQUEST,
+                "the object %s is missing, or this cluster has begun to delete it; wait a minute and attach what is left, or restore a backup"
+                        .formatted(key));
     }
 
     private void checkLimit(String subject, long partitions) {

@@ -7,21 +7,30 @@ import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.remote.AttachedKeys;
+import io.walrus.node.storage.remote.StagedObjects;
 import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.Stages;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes the objects that the metadata lists as garbage and that the cluster owns, and then has
  * their keys forgotten. The first live node does this, and the others join in only if that one
  * makes no progress.
+ *
+ * <p>An object that an attached segment needs is held: it stays garbage until no such segment is
+ * left. {@link StagedObjects} explains the race with a new attach.
  *
  * <p>Any thread may call; nothing blocks. Only the turns use the fields that are not thread-safe.
  */
@@ -46,7 +55,7 @@ public final class GarbageDeletion extends JobRunner {
     private final TieringNode node;
 
     /** When each key may be deleted. The delay counts from when this node first saw it. */
-    private final Map<String, Long> dueMillis = new HashMap<>();
+    private final Map<String, Long> dueMillis = new ConcurrentHashMap<>();
 
     /** The number of {@link #owner}'s latest claim when this node first saw each key. */
     private final Map<String, Long> claimWhenSeen = new HashMap<>();
@@ -56,6 +65,10 @@ public final class GarbageDeletion extends JobRunner {
     /** The manifests that must stay for now, each with a piece that another cluster owns. */
     private final Map<String, String> foreignPieces = new HashMap<>();
 
+    /** The attached keys that were found to need a key or its pieces, until one of them goes. */
+    private final Map<String, Set<String>> holders = new HashMap<>();
+
+    private AttachedKeys attached = AttachedKeys.of(ClusterMetadata.EMPTY);
     private long progressMillis;
     private volatile @Nullable Tiering reported;
 
@@ -85,11 +98,12 @@ public final class GarbageDeletion extends JobRunner {
         track(node.tiering());
         List<String> keys = dueKeys();
         if (keys.isEmpty()) {
-            return after(dueMillis.isEmpty() ? NEVER : POLL_MILLIS);
+            return after(!dueMillis.isEmpty() ? POLL_MILLIS : holdsAny() ? EXPIRED_MILLIS : NEVER);
         }
         var deleted = new ArrayList<String>();
         CompletionStage<Void> batch =
-                Refusals.caughtUp(node.metadata())
+                begin(keys)
+                        .thenCompose(begun -> Refusals.caughtUp(node.metadata()))
                         .thenCompose(current -> Stages.inOrder(keys, key -> delete(key, deleted)));
         return batch.handle((done, failure) -> deleted)
                 .thenCompose(this::forgetKeys)
@@ -99,6 +113,9 @@ public final class GarbageDeletion extends JobRunner {
     private void track(Tiering tiering) {
         long now = node.monotonicMillis();
         foreignPieces.keySet().retainAll(tiering.garbage().keySet());
+        attached = attached.updatedTo(node.view());
+        holders.keySet().retainAll(tiering.garbage().keySet());
+        holders.values().removeIf(keys -> !keys.stream().allMatch(attached::contains));
         if (dueMillis.keySet().removeIf(key -> !isDeletable(tiering, key))) {
             progressMillis = now;
         }
@@ -121,8 +138,15 @@ public final class GarbageDeletion extends JobRunner {
 
     private boolean isDeletable(Tiering tiering, String key) {
         return tiering.garbage().containsKey(key)
+                && !attached.contains(key)
+                && !holders.containsKey(key)
                 && owns(key)
                 && owns(foreignPieces.getOrDefault(key, key));
+    }
+
+    private boolean holdsAny() {
+        return !holders.isEmpty()
+                || node.tiering().garbage().keySet().stream().anyMatch(attached::contains);
     }
 
     private boolean owns(String key) {
@@ -158,6 +182,13 @@ public final class GarbageDeletion extends JobRunner {
                 .toList();
     }
 
+    private CompletionStage<Void> begin(List<String> keys) {
+        return node.view().featureLevel() < FeatureLevel.RESILIENCE
+                        || node.tiering().deleting().containsAll(keys)
+                ? CompletableFuture.completedStage(null)
+                : node.apply(new TieringCommand.BeginDeletion(keys));
+    }
+
     private CompletionStage<Void> delete(String key, List<String> deleted) {
         Tiering tiering = node.tiering();
         if (!isDeletable(tiering, key) || !isUnopposed(key)) {
@@ -165,15 +196,28 @@ public final class GarbageDeletion extends JobRunner {
         }
         // A key that the store keeps refusing moves behind the others.
         dueMillis.put(key, node.monotonicMillis());
-        CompletionStage<List<String>> pieces =
-                tiering.garbage().get(key) == Tiering.Garbage.EXPIRED_WITH_PIECES
-                        ? ExpiredPieces.of(node, key)
-                        : CompletableFuture.completedStage(List.of());
         return outcomes.attempt(
                 key,
                 "",
                 () -> stillNeedsDeletion(key),
-                () -> pieces.thenCompose(listed -> deleteWithPieces(key, listed, deleted)));
+                () ->
+                        confirm(key)
+                                .thenCompose(confirmed -> piecesOf(key))
+                                .thenCompose(pieces -> deleteWithPieces(key, pieces, deleted)));
+    }
+
+    /** An attach cannot see a deletion that is not recorded, so the view must be recent. */
+    private CompletionStage<?> confirm(String key) {
+        return node.view().featureLevel() < FeatureLevel.OWNERSHIP
+                        || node.tiering().deleting().contains(key)
+                ? CompletableFuture.completedStage(null)
+                : Refusals.caughtUp(node.metadata());
+    }
+
+    private CompletionStage<List<String>> piecesOf(String key) {
+        return node.tiering().garbage().get(key) == Tiering.Garbage.EXPIRED_WITH_PIECES
+                ? ExpiredPieces.of(node, key)
+                : CompletableFuture.completedStage(List.of());
     }
 
     /** Any other node would not retry for minutes, so its failure would be outdated. */
@@ -183,19 +227,38 @@ public final class GarbageDeletion extends JobRunner {
     }
 
     private boolean stillNeedsDeletion(String key) {
-        Tiering tiering = node.tiering();
-        return isWanted(ALL) && tiering.garbage().containsKey(key) && owns(key);
+        return isWanted(ALL)
+                && dueMillis.containsKey(key)
+                && node.tiering().garbage().containsKey(key);
     }
 
     /** The manifest goes last, so that a retry need not search for its pieces. */
     private CompletionStage<Void> deleteWithPieces(
             String key, List<String> pieces, List<String> deleted) {
-        CompletionStage<Void> owned =
-                Stages.inOrder(pieces.stream().filter(this::owns).toList(), this::deleteObject);
+        var manifests = new AttachedKeys.Manifests();
+        var found = new HashSet<String>();
+        Function<String, CompletionStage<Void>> deletion =
+                object ->
+                        deleteUnlessHeld(object, manifests)
+                                .thenAccept(holder -> holder.ifPresent(found::add));
         Optional<String> foreign = pieces.stream().filter(piece -> !owns(piece)).findFirst();
-        return foreign.isPresent()
-                ? owned.thenRun(() -> foreignPieces.put(key, foreign.get()))
-                : owned.thenCompose(done -> deleteObject(key)).thenRun(() -> deleted.add(key));
+        List<String> owned = pieces.stream().filter(this::owns).toList();
+        return Stages.inOrder(owned, deletion)
+                .thenCompose(
+                        done ->
+                                found.isEmpty() && foreign.isEmpty()
+                                        ? deletion.apply(key)
+                                        : CompletableFuture.completedStage(null))
+                .thenRun(
+                        () -> {
+                            if (!found.isEmpty()) {
+                                holders.put(key, found);
+                            } else if (foreign.isPresent()) {
+                                foreignPieces.put(key, foreign.get());
+                            } else {
+                                deleted.add(key);
+                            }
+                        });
     }
 
     private CompletionStage<Void> forgetKeys(List<String> deleted) {
@@ -205,9 +268,22 @@ public final class GarbageDeletion extends JobRunner {
                         .thenRun(() -> deleted.forEach(dueMillis::remove));
     }
 
-    private CompletionStage<Void> deleteObject(String key) {
-        return isStopped()
-                ? CompletableFuture.failedStage(Reason.CHANGED.refusal("the node is stopping"))
-                : node.delete(key);
+    /**
+     * Returns the object's holder, if any. A call may wait for long, so it takes the view itself.
+     */
+    private CompletionStage<Optional<String>> deleteUnlessHeld(
+            String key, AttachedKeys.Manifests manifests) {
+        if (isStopped()) {
+            return CompletableFuture.failedStage(Reason.CHANGED.refusal("the node is stopping"));
+        }
+        return node.call(
+                objects -> {
+                    attached = attached.updatedTo(node.view());
+                    Optional<String> holder = attached.holderOf(key, objects, manifests);
+                    if (holder.isEmpty()) {
+                        objects.delete(key);
+                    }
+                    return holder;
+                });
     }
 }

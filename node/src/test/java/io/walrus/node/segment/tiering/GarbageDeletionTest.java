@@ -4,26 +4,39 @@ import static io.walrus.node.segment.tiering.TieredNodes.TOPIC;
 import static io.walrus.node.segment.tiering.TieredNodes.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.FoldCommand;
 import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.RestoreCommand;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.node.operation.backup.AttachedPartition;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.ObjectKey;
+import io.walrus.node.storage.remote.PartitionCatalog;
+import io.walrus.node.storage.remote.RemoteStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class GarbageDeletionTest {
@@ -151,13 +164,141 @@ final class GarbageDeletionTest {
         assertThat(nodes.keys()).containsExactly(running);
     }
 
+    @Test
+    void stagedObjectIsHeldAtAnyLocationUntilTheAttachIsAborted() throws IOException {
+        nodes.seal(TOPIC);
+        nodes.seal(TOPIC);
+        nodes.runFor(5_000);
+        String held = nodes.copy(1).key();
+        TopicMetadata topic = nodes.topic(TOPIC);
+        deleteTopic();
+
+        stage(topic, held, false);
+        nodes.runFor(100_000);
+        assertThat(nodes.keys()).containsExactly(held);
+
+        abortAndExpectNoGarbage();
+    }
+
+    @Test
+    void attachedPieceHoldsItsManifestButNoOtherPiece() throws IOException {
+        String held = keyOf("own", 2);
+        TopicMetadata topic = expireManifestOf(held, keyOf("own", 3));
+        String manifest = nodes.tiering().garbage().firstKey();
+
+        stage(topic, held, false);
+        nodes.runFor(100_000);
+        nodes.requests.clear();
+        nodes.runFor(20_000);
+
+        assertThat(nodes.keys()).containsExactly(manifest, held);
+        assertThat(nodes.requests).isEmpty();
+        abortAndExpectNoGarbage();
+    }
+
+    /** The other cluster is a copy of this one, or merely has a partition with the same id. */
+    @ParameterizedTest
+    @CsvSource({"true, own, true", "true, other, false", "true, '', true", "false, '', false"})
+    void attachedManifestHoldsThePiecesThatItMayList(
+            boolean sharesStore, String listedOwner, boolean holds) throws IOException {
+        String piece = keyOf("own", 2);
+        String manifest =
+                new ObjectKey("other", nodes.topic(TOPIC).id(), 2, 3, "0".repeat(16)).toString();
+        if (sharesStore) {
+            nodes.objects.create(RemoteStore.markerOf("other"), new byte[1]);
+        }
+        if (!listedOwner.isEmpty()) {
+            var listed =
+                    new Manifest.Piece(
+                            2,
+                            0,
+                            SegmentSize.EMPTY,
+                            RemoteCopy.of(keyOf(listedOwner, 2), 1, 1, 1, 0));
+            nodes.objects.create(manifest, new Manifest(List.of(listed)).encode());
+        }
+
+        stage(expireManifestOf(piece), manifest, true);
+        nodes.runFor(100_000);
+
+        assertThat(nodes.keys().contains(piece)).isEqualTo(holds);
+    }
+
+    @Test
+    void attachStopsADeletionThatIsUnderWay() throws IOException {
+        String held = keyOf("own", 2);
+        TopicMetadata topic = expireManifestOf(held);
+        nodes.fault =
+                (node, request) -> {
+                    if (request.equals("delete") && nodes.metadata.view().restore().isEmpty()) {
+                        stage(topic, held, false);
+                    }
+                };
+
+        nodes.runFor(100_000);
+
+        assertThat(nodes.keys()).hasSize(2).contains(held);
+    }
+
+    @Test
+    void deletionIsRecordedBeforeItsFirstRequest() throws IOException {
+        expireManifestOf();
+        String manifest = nodes.tiering().garbage().firstKey();
+        nodes.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.RESILIENCE));
+        var recorded = new ArrayList<List<String>>();
+        nodes.fault = (node, request) -> recorded.add(nodes.tiering().deleting());
+
+        nodes.runFor(100_000);
+
+        assertThat(recorded).containsOnly(List.of(manifest));
+        assertThat(nodes.tiering().deleting()).isEmpty();
+    }
+
+    /** Stages a topic's first segment with an object at another spelling of the location. */
+    private void stage(TopicMetadata like, String key, boolean isManifest) {
+        SegmentMetadata first = like.firstSegment();
+        var copy = new RemoteCopy(key, isManifest, 1, 1, 1, 0, List.of(), false).at("/link");
+        var row =
+                new PartitionCatalog.Row(
+                        1, 0, 1, Manifest.sizeOf(first), first.compacted(), Optional.of(copy));
+        var open =
+                new SegmentMetadata(
+                        2,
+                        OptionalLong.of(1),
+                        SegmentState.OPEN,
+                        2,
+                        1,
+                        "",
+                        0,
+                        List.of(1),
+                        OptionalLong.empty());
+        nodes.apply(new RestoreCommand.BeginTopicRestore("attach", List.of(TOPIC), 1));
+        long id =
+                nodes.metadata.view().restore().orElseThrow().reservation().orElseThrow().firstId();
+        var partition =
+                new TopicMetadata(
+                        TOPIC,
+                        id,
+                        List.of(AttachedPartition.sealed(row), open),
+                        CursorPosition.START,
+                        like.namedCursors(),
+                        like.reads());
+        nodes.apply(new OperationsCommand.StagePartition("attach", partition));
+    }
+
+    private void abortAndExpectNoGarbage() throws IOException {
+        nodes.apply(new RestoreCommand.AbortRestore("attach"));
+        nodes.runFor(200_000);
+        assertThat(nodes.keys()).isEmpty();
+        assertThat(nodes.tiering().garbage()).isEmpty();
+    }
+
     private String keyOf(String owner, int number) {
         return new ObjectKey(owner, nodes.topic(TOPIC).id(), number, number, "0".repeat(16))
                 .toString();
     }
 
     /** Folds a segment into a manifest that also lists these keys, and deletes its topic. */
-    private void expireManifestOf(String... keys) throws IOException {
+    private TopicMetadata expireManifestOf(String... keys) throws IOException {
         nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_MILLIS, "0");
         StoredSegment segment = nodes.seal(TOPIC);
         nodes.runFor(3_000);
@@ -187,7 +328,9 @@ final class GarbageDeletionTest {
                                                 bytes.length));
         nodes.runFor(100);
         assertThat(get(published)).isTrue();
+        TopicMetadata topic = nodes.topic(TOPIC);
         deleteTopic();
+        return topic;
     }
 
     private void deleteTopic() {

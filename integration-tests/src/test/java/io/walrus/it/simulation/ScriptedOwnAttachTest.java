@@ -1,0 +1,98 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.Tiering;
+import io.walrus.metadata.TieringCommand;
+import io.walrus.node.command.store.AttachPlan;
+import io.walrus.protocol.Command;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A cluster attaches history from its own object store, which it would otherwise delete. */
+final class ScriptedOwnAttachTest {
+    private final Timeline time = new Timeline(1, Optional.empty());
+
+    @ParameterizedTest
+    @ValueSource(ints = {FeatureLevel.OWNERSHIP, FeatureLevel.RESILIENCE})
+    void deletedTopicThatIsAttachedKeepsItsObjectsUntilItIsDeletedAgain(int level) {
+        run(level, this::undoDeletion);
+    }
+
+    private void undoDeletion(TieredScript tiered) {
+        tiered.offload(16);
+        tiered.awaitManifest();
+        AttachPlan plan = planAndDelete(tiered);
+        tiered.script.clients.insist(new Command.ClaimStore(true));
+
+        attach(tiered, plan);
+        tiered.checks.skipToDeletion();
+        tiered.checks.awaitSettled();
+
+        tiered.assertEveryNodeReadsAll();
+        NodeHealthCheck.awaitHealthy(tiered.cluster);
+        Set<String> held = tiered.checks.referenced();
+        tiered.deleteTopic();
+        assertThat(tiered.store.keys()).doesNotContainAnyElementsOf(held);
+    }
+
+    @Test
+    void objectsWhoseDeletionHasBegunOrEndedAreRefused() {
+        run(FeatureLevel.RESILIENCE, this::attachTooLate);
+    }
+
+    private void attachTooLate(TieredScript tiered) {
+        tiered.offload(1);
+        String key = tiered.checks.referenced().first();
+        AttachPlan plan = planAndDelete(tiered);
+        tiered.cluster
+                .consensus
+                .leader()
+                .orElseThrow()
+                .propose(new TieringCommand.BeginDeletion(List.of(key)));
+        tiered.await("the deletion", () -> tieringOf(tiered).deleting().contains(key));
+        assertRefused(tiered, plan, key);
+
+        tiered.checks.awaitSettled();
+        assertRefused(tiered, plan, key);
+    }
+
+    private void run(int level, Consumer<TieredScript> steps) {
+        TieredScript.run(
+                time,
+                tiered -> {
+                    tiered.cluster.levels.upgrade(level);
+                    steps.accept(tiered);
+                    assertThat(tiered.cluster.consensus.state().featureLevel()).isEqualTo(level);
+                });
+    }
+
+    private static void assertRefused(TieredScript tiered, AttachPlan plan, String key) {
+        assertThatThrownBy(() -> attach(tiered, plan))
+                .cause()
+                .hasMessageContainingAll("has begun to delete", key);
+        assertThat(tiered.cluster.consensus.state().restore()).isEmpty();
+    }
+
+    private static AttachPlan planAndDelete(TieredScript tiered) {
+        AttachPlan plan = new StoredCatalogs(tiered.store).plan(Optional.empty(), Map.of());
+        tiered.script.clients.insist(new Command.Delete(Script.TOPIC));
+        return plan;
+    }
+
+    private static void attach(TieredScript tiered, AttachPlan plan) {
+        tiered.script.clients.await(StoredCatalogs.attach(tiered.script.clients, plan));
+    }
+
+    private static Tiering tieringOf(TieredScript tiered) {
+        return tiered.cluster.consensus.state().tiering().orElseThrow();
+    }
+}
