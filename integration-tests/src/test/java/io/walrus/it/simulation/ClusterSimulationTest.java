@@ -79,6 +79,9 @@ final class ClusterSimulationTest {
             assertThat(results)
                     .flatMap(Simulation.Result::tieringCommands)
                     .contains("Offload", "Fold", "ForgetObjects");
+            assertThat(results)
+                    .flatMap(Simulation.Result::attachEvents)
+                    .contains("attach to the owner", "attach to another cluster", "held garbage");
         }
     }
 

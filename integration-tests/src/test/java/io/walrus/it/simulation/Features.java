@@ -102,7 +102,7 @@ record Features(Set<Feature> drawn) {
         return has(feature) ? Optional.of(start.get()) : Optional.empty();
     }
 
-    /** For a second cluster without {@code TIERING}, one topic is tiered after the faults. */
+    /** For a second cluster without {@code TIERING}, only the shared topic is tiered. */
     boolean needsStore() {
         return hasAny(Feature.TIERING, Feature.SECOND_CLUSTER);
     }

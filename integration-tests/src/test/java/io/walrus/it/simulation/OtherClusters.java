@@ -4,19 +4,15 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.backup.BackupCommands;
 import io.walrus.it.simulation.Features.Feature;
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.command.store.AttachPlan;
-import io.walrus.node.command.store.AttachRun;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Starts other clusters from a run's disks or from its object store, once the faults are over. */
+/** Starts other clusters from a run's disks, once the faults are over. */
 final class OtherClusters {
     private static final int STEP_MILLIS_MAX = 60_000;
 
@@ -48,43 +44,6 @@ final class OtherClusters {
         }
         time.note("all disks are copied");
         snapshot = Optional.of(new Snapshot(cluster.copy(), shared.checker.committed()));
-    }
-
-    /**
-     * A new cluster attaches the shared topic, and must read every committed record at its offset.
-     */
-    void checkAttached() {
-        for (TopicMetadata topic : SharedTopic.partitionsOf(cluster, SharedTopic.TOPIC)) {
-            clients.insist(new Command.Roll(topic.name()));
-        }
-        if (!time.runUntil(this::isOffloaded, STEP_MILLIS_MAX)) {
-            throw new AssertionError(
-                    "expected only offloaded segments in "
-                            + SharedTopic.partitionsOf(cluster, SharedTopic.TOPIC));
-        }
-        AttachPlan plan =
-                new StoredCatalogs(cluster.tiering.orElseThrow().store)
-                        .plan(
-                                cluster.consensus.state().tiering().map(Tiering::owner),
-                                Map.of(SharedTopic.TOPIC, SharedTopic.TOPIC));
-        time.note("a new cluster attaches " + SharedTopic.TOPIC);
-        var readers = new Clients(cluster.startAnother());
-        readers.await(
-                BlockingClient.start(
-                        readers,
-                        link -> {
-                            new AttachRun(plan, StoredCatalogs.retrying(link)).run();
-                            return true;
-                        }));
-        shared.checkCopy("the attached topic", readers, SharedTopic.TOPIC, shared.values());
-        NodeHealthCheck.awaitHealthy(readers.cluster);
-        readers.cluster.machines.forEach(Machine::kill);
-    }
-
-    private boolean isOffloaded() {
-        return SharedTopic.partitionsOf(cluster, SharedTopic.TOPIC).stream()
-                .flatMap(topic -> topic.segments().stream())
-                .allMatch(segment -> segment.records() == 0 || segment.isOffloaded());
     }
 
     /**

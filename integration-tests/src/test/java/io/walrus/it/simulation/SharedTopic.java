@@ -12,6 +12,8 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.node.command.store.StoreContents.History;
+import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
@@ -26,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -90,7 +93,7 @@ final class SharedTopic {
     /** Writes some history, so that the faults meet its rewriting, and starts the clients. */
     void start() {
         clients.insist(new Command.Register(TOPIC));
-        if (features.has(Feature.TIERING)) {
+        if (features.needsStore()) {
             // A topic that is tiered late uploads merged segments.
             tieredFromMillis = time.millis() + time.oneOf(List.of(0, 0, 5_000));
         }
@@ -240,6 +243,26 @@ final class SharedTopic {
     }
 
     /**
+     * Compares attached history with the last {@link #check}. Each partition ends on its own, and
+     * may lack only whole transactions before its end, if the command has warned of that.
+     */
+    void checkAttached(Clients readers, String name, History history) {
+        Map<String, Found> found = read(readers, name);
+        boolean omitsTransactions =
+                history.warnings().stream().anyMatch(text -> text.startsWith("Left out"));
+        var promised = new TreeSet<>(found.keySet());
+        for (PartitionCatalog catalog : history.partitions().values()) {
+            var partition = new TreeMap<>(original);
+            partition.values().removeIf(one -> one.partition() != catalog.partition());
+            checker.checkCopy(name, found.keySet(), partition::containsKey);
+            partition.values().removeIf(one -> one.stored().topicOffset() >= catalog.endOffset());
+            partition.keySet().removeIf(value -> omitsTransactions && !places.containsKey(value));
+            promised.addAll(partition.keySet());
+        }
+        compareValues(name, found, promised);
+    }
+
+    /**
      * Checks a cluster that has started from a copy of the disks. It recovers its open segments and
      * transactions on its own, so it may differ in what was not promised.
      */
@@ -260,7 +283,11 @@ final class SharedTopic {
     }
 
     private void compare(String copy, Map<String, Found> found, Collection<String> values) {
-        checker.checkCopy(copy, found.keySet());
+        checker.checkCopy(copy, found.keySet(), value -> true);
+        compareValues(copy, found, values);
+    }
+
+    private void compareValues(String copy, Map<String, Found> found, Collection<String> values) {
         for (String value : values) {
             Found expected = original.get(value);
             expect(

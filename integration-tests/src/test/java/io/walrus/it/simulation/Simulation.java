@@ -40,7 +40,8 @@ final class Simulation {
             long fingerprint,
             Set<Feature> happened,
             Set<String> batchEvents,
-            Set<String> tieringCommands) {}
+            Set<String> tieringCommands,
+            Set<String> attachEvents) {}
 
     private final Timeline time;
     private final Cluster cluster;
@@ -50,6 +51,7 @@ final class Simulation {
     private final Optional<Backups> backups;
     private final Optional<DefaultQuota> quota;
     private final Set<Feature> happened = EnumSet.noneOf(Feature.class);
+    private Optional<Attachments> attachments = Optional.empty();
 
     private Simulation(Timeline time, Features features) {
         this.time = time;
@@ -89,11 +91,17 @@ final class Simulation {
                 time.fingerprint(),
                 simulation.happened,
                 simulation.cluster.batches.observed,
-                simulation.cluster.tiering.map(checks -> checks.commands).orElse(Set.of()));
+                simulation.cluster.tiering.map(checks -> checks.commands).orElse(Set.of()),
+                simulation.attachments.map(operator -> operator.events).orElse(Set.of()));
     }
 
     private void run() {
         startCluster();
+        attachments =
+                cluster.tiering.map(
+                        checks ->
+                                new Attachments(
+                                        clients, shared, features.has(Feature.SECOND_CLUSTER)));
         var workloads = new Workloads(clients, features, shared.checker);
         shared.start();
         backups.ifPresent(operator -> operator.start(workloads.compacted));
@@ -108,6 +116,7 @@ final class Simulation {
             time.afterMillis(time.between(0, FAULT_MILLIS), others::copyDisks);
         }
 
+        attachments.ifPresent(Attachments::start);
         injectFaults();
         clients.stop();
         tiered.ifPresent(TieredTopics::heal);
@@ -115,6 +124,7 @@ final class Simulation {
         completeFeatures(workloads);
         workloads.finish();
         shared.check();
+        attachments.ifPresent(Attachments::check);
         backups.ifPresent(operator -> operator.check(users.isEmpty()));
         awaitBackgroundWork();
         workloads.check();
@@ -128,10 +138,12 @@ final class Simulation {
                 .forEach(violation -> time.fail(violation.toString()));
 
         if (features.has(Feature.SECOND_CLUSTER)) {
-            others.checkAttached();
+
             others.checkClone();
         }
+        attachments.ifPresent(Attachments::trimOriginals);
         tiered.ifPresent(TieredTopics::check);
+        attachments.ifPresent(Attachments::release);
         cluster.awaitUnusedMemory();
         if (features.has(Feature.OLDER_COPIES)) {
             others.checkOlderCopy();

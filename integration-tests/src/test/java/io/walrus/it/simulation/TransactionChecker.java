@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Compares what transactional producers were told with what readers got. Every value is unique. */
@@ -148,17 +149,20 @@ final class TransactionChecker {
     /**
      * Checks that a copy of a topic has each transaction whole or not at all. A copy of the disks
      * may complete a commit that the original has refused since.
+     *
+     * @param isInScope selects the values that must appear together, such as those of one partition
      */
-    void checkCopy(String copy, Set<String> visible) {
+    void checkCopy(String copy, Set<String> visible, Predicate<String> isInScope) {
         for (Attempt attempt : attempts) {
-            List<String> found = attempt.values.stream().filter(visible::contains).toList();
+            List<String> values = attempt.values.stream().filter(isInScope).toList();
+            List<String> found = values.stream().filter(visible::contains).toList();
             if (!found.isEmpty()) {
                 Supplier<String> message = () -> "%s has %s of %s".formatted(copy, found, attempt);
                 expect(
                         Check.ABORTED_READ,
                         attempt.mayBeCommitted() || attempt.outcome == Outcome.REFUSED,
                         message);
-                expect(Check.TORN_TRANSACTION, found.equals(attempt.values), message);
+                expect(Check.TORN_TRANSACTION, found.equals(values), message);
             }
         }
     }
