@@ -111,7 +111,7 @@ final class AwsSettings {
                         .socketTimeout(silenceMax);
         variable("AWS_CA_BUNDLE")
                 .or(() -> property("ca_bundle"))
-                .map(file -> CaBundle.trustManagers(Path.of(file)))
+                .flatMap(file -> CaBundle.trustManagers(Path.of(file)))
                 .ifPresent(managers -> http.tlsTrustManagersProvider(() -> managers));
         var retries =
                 AwsRetryStrategy.standardRetryStrategy().toBuilder()

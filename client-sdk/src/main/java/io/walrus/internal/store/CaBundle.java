@@ -11,6 +11,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
@@ -18,9 +19,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Trusts the certificate authorities of a PEM file, in addition to those of the JVM. */
 final class CaBundle {
+    private static final System.Logger LOG = System.getLogger(CaBundle.class.getName());
+
     private CaBundle() {}
 
-    static TrustManager[] trustManagers(Path file) {
+    /** Returns nothing for an unusable file, since the setting may be meant for other programs. */
+    static Optional<TrustManager[]> trustManagers(Path file) {
         try (InputStream in = Files.newInputStream(file)) {
             List<Certificate> trusted =
                     new ArrayList<>(
@@ -38,12 +42,13 @@ final class CaBundle {
             for (Certificate certificate : trusted) {
                 store.setCertificateEntry(String.valueOf(store.size()), certificate);
             }
-            return managersOf(store);
+            return Optional.of(managersOf(store));
         } catch (IOException | GeneralSecurityException unusable) {
-            throw new IllegalArgumentException(
-                    "AWS_CA_BUNDLE or the profile's ca_bundle must name a file of PEM certificates, but %s cannot be used (%s)"
-                            .formatted(file, unusable),
-                    unusable);
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "AWS_CA_BUNDLE or the profile's ca_bundle must name a file of PEM certificates, but %s cannot be used (%s). Only the JVM's certificate authorities are trusted."
+                            .formatted(file, unusable));
+            return Optional.empty();
         }
     }
 

@@ -327,6 +327,13 @@ class S3RequestsTest {
     }
 
     @Test
+    void unusableBundleDoesNotStopAStoreThatNeedsNone() throws IOException {
+        environment.put("AWS_CA_BUNDLE", dir.resolve("absent").toString());
+
+        assertThat(authorization()).startsWith("AWS4-HMAC-SHA256");
+    }
+
+    @Test
     void privateAuthorityIsTrustedThroughItsBundle() throws Exception {
         Path bundle = dir.resolve("ca.pem");
         server.stop(0);
@@ -341,7 +348,7 @@ class S3RequestsTest {
                 .hasMessageContaining("set AWS_CA_BUNDLE")
                 .matches(failure -> StoreException.is(Kind.REFUSED, failure));
         environment.put("AWS_CA_BUNDLE", dir.resolve("mistyped").toString());
-        assertThatThrownBy(this::authorization).hasMessageContaining("a file of PEM certificates");
+        assertThatThrownBy(this::authorization).hasMessageContaining("set AWS_CA_BUNDLE");
 
         environment.put("AWS_CA_BUNDLE", bundle.toString());
 
