@@ -43,6 +43,7 @@ record RecordFetch(VerbClient client, String topic) {
     /** Only FETCH works on a node without records, or in a segment that was given up unsealed. */
     private static Future<Optional<Entry>> emptyIfUnreadable(Throwable failure) {
         return UnsupportedVerb.isCauseOf(failure)
+                        || UnsupportedVerb.mayHaveConfusedTransport(failure)
                         || WalrusClientException.hasCode(failure, ErrorCode.GONE)
                 ? Future.succeededFuture(Optional.empty())
                 : Future.failedFuture(failure);

@@ -16,4 +16,13 @@ final class UnsupportedVerb {
         return failure instanceof WalrusClientException refused
                 && refused.errorCode().filter(CODES::contains).isPresent();
     }
+
+    /**
+     * Whether a transport has failed in a way that no node does. An application's own transport may
+     * know only the verbs that an earlier client sent, and throw or answer anything to the others.
+     */
+    static boolean mayHaveConfusedTransport(Throwable failure) {
+        return !(failure instanceof WalrusClientException known)
+                || known.kind() == WalrusClientException.Kind.MALFORMED;
+    }
 }

@@ -407,14 +407,24 @@ final class VerbClient implements WalrusClient {
     @Override
     public Future<EntryBatch> read(String topic, Place from, int bytesMax) {
         var payloads = new Command.Read(topic, from.segment(), from.offset(), bytesMax);
+        Supplier<Future<EntryBatch>> older =
+                () -> call(payloads, reply -> found(payloads, from, reply).batch());
+        Function<Throwable, Future<EntryBatch>> olderIfConfused =
+                failure ->
+                        UnsupportedVerb.mayHaveConfusedTransport(failure)
+                                ? older.get()
+                                : Future.failedFuture(failure);
         return toPayloads.send(
-                () -> readConsecutive(topic, from, bytesMax),
-                () -> call(payloads, reply -> found(payloads, from, reply).batch()));
+                () -> readConsecutive(topic, from, bytesMax).recover(olderIfConfused), older);
     }
 
     Future<EntryBatch> readConsecutive(String topic, Place from, int bytesMax) {
         var read = new RecordCommand.Read(topic, from.segment(), from.offset(), bytesMax);
-        return call(read, reply -> found(read, from, reply).batch());
+        try {
+            return call(read, reply -> found(read, from, reply).batch());
+        } catch (RuntimeException fromTransport) {
+            return Future.failedFuture(fromTransport);
+        }
     }
 
     @Override

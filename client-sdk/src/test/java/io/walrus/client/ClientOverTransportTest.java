@@ -13,6 +13,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -116,6 +117,35 @@ class ClientOverTransportTest {
     }
 
     @Test
+    void transportThatKnowsOnlyReadAndFetchStillServesThem() {
+        var milk = new Entry(1, 0, 1, Buffer.buffer("milk"));
+        List<Function<Command, Future<Reply>>> reactions =
+                List.of(
+                        unknown -> Future.succeededFuture(Reply.ok()),
+                        unknown -> Future.failedFuture("not implemented"),
+                        unknown -> {
+                            throw new UnsupportedOperationException();
+                        });
+        for (var toOthers : reactions) {
+            Function<Command, Future<Reply>> answers =
+                    command ->
+                            switch (command.verb()) {
+                                case READ ->
+                                        Future.succeededFuture(
+                                                new Reply.Batch(1, 1, List.of(milk.payload())));
+                                case FETCH ->
+                                        Future.succeededFuture(
+                                                new Reply.Fetched(1, milk.payload()));
+                                default -> toOthers.apply(command);
+                            };
+            WalrusClient client = WalrusClient.over(vertx, answering(answers));
+
+            assertThat(await(client.read("t", milk.place(), 100)).entries()).containsExactly(milk);
+            assertThat(await(client.fetch("t", 1, 0))).contains(milk);
+        }
+    }
+
+    @Test
     void batchWithMoreEntriesThanItsPlaceAllowsIsMalformed() {
         Reply reply = new Reply.Batch(2, 0, List.of(stored("milk")));
 
@@ -182,10 +212,14 @@ class ClientOverTransportTest {
     }
 
     private static CommandTransport transport(Future<Reply> reply) {
+        return answering(command -> reply);
+    }
+
+    private static CommandTransport answering(Function<Command, Future<Reply>> answers) {
         return new CommandTransport() {
             @Override
             public Future<Reply> send(Command command) {
-                return reply;
+                return answers.apply(command);
             }
 
             @Override
