@@ -43,6 +43,11 @@ final class ReleasedJar {
 
     private ReleasedJar() {}
 
+    /** Takes a release's commit and a file, and copies the release's jar there, for scripts. */
+    public static void main(String[] arguments) throws IOException {
+        Files.copy(path(Release.of(arguments[0])), Path.of(arguments[1]));
+    }
+
     /** Builds the jar if necessary. Threads and processes take turns, so only one builds it. */
     static synchronized Path path(Release release) throws IOException {
         String commit = release.commit();
