@@ -73,7 +73,7 @@ final class BackupJsonTest {
     @ParameterizedTest
     @EnumSource(
             mode = EnumSource.Mode.EXCLUDE,
-            names = {"B1F7DEC", "EE2936D", "V0_5_0"})
+            names = {"B1F7DEC", "EE2936D"})
     void releasedManifestsAreUnderstoodAndWrittenAlike(Release release) throws IOException {
         for (String text : manifestsOf(release)) {
             BackupManifest manifest = BackupManifest.read(1, text.getBytes(UTF_8));
