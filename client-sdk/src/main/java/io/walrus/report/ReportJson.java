@@ -176,12 +176,22 @@ public final class ReportJson {
             throw new DecodeException(
                     "expected a value of type %s for '%s' in a %s, got %s"
                             .formatted(
-                                    kind.getSimpleName(),
+                                    valueTypeOf(field.type()),
                                     field.key(),
                                     owner.getSimpleName(),
                                     value),
                     mismatch);
         }
+    }
+
+    /** Names the type without the wrapper that makes it optional. */
+    private static String valueTypeOf(Type type) {
+        if (type instanceof ParameterizedType container) {
+            Type kind = container.getRawType();
+            boolean isWrapper = kind.equals(Optional.class) || kind.equals(NullableKey.class);
+            return valueTypeOf(isWrapper ? container.getActualTypeArguments()[0] : kind);
+        }
+        return ((Class<?>) type).getSimpleName();
     }
 
     private static boolean containsNull(@Nullable Object value, Class<?> kind) {

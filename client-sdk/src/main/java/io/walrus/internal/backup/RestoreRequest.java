@@ -33,7 +33,8 @@ public record RestoreRequest(String backup, RestoreStep step) {
                     "finish", RestoreStep.Finish.class,
                     "abort", RestoreStep.Abort.class);
 
-    private record Header(String step, Optional<String> backup) implements JsonDocument {}
+    /** Released nodes also accept a number as the id. */
+    private record Header(String step, Optional<Object> backup) implements JsonDocument {}
 
     public BackupCommand.Restore toCommand() {
         String name =
@@ -65,7 +66,7 @@ public record RestoreRequest(String backup, RestoreStep step) {
             throw new DecodeException("the key 'backup' is missing");
         }
         return new RestoreRequest(
-                header.backup().orElse(""), (RestoreStep) ReportJson.read(json, type));
+                header.backup().orElse("").toString(), (RestoreStep) ReportJson.read(json, type));
     }
 
     /**

@@ -150,6 +150,7 @@ final class BackupJsonTest {
                     ,"count":8  | ``              | the key 'count' is missing in 'segments' in 'snapshot'
                     "count":8   | "count":null    | the key 'count' is missing
                     "count":8   | "count":"8"     | expected a value of type long for 'count'
+                    "cursor"    | "trim":1,"cursor" | expected a value of type Trim for 'trim'
                     [2,3]       | [2]             | the key 'start' is missing in 'parts'
                     counts":[]  | counts":[null]  | a value is null in 'removed_counts'
                     "40000"     | null            | a value is null in 'configs'
@@ -188,6 +189,13 @@ final class BackupJsonTest {
         assertThatThrownBy(() -> RestoreRequest.parse(Buffer.buffer("{\"step\":\"later\"}")))
                 .message()
                 .matches(ErrorToken::isReleasedUnknownStep);
+    }
+
+    @Test
+    void restoreMayHaveANumberAsItsId() {
+        Buffer payload = Buffer.buffer("{\"step\":\"abort\",\"backup\":42}");
+
+        assertThat(RestoreRequest.parse(payload).backup()).isEqualTo("42");
     }
 
     private static void forEachObject(Object value, Consumer<JsonObject> action) {
