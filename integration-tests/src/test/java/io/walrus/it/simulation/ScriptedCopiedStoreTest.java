@@ -5,17 +5,26 @@ import static io.walrus.it.simulation.ScriptedCatalogsTest.startEmpty;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.internal.store.DirectoryStore;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.RemoteCopy;
+import io.walrus.metadata.RetentionRule;
+import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TrimPoint;
 import io.walrus.node.command.store.AttachPlan;
 import io.walrus.node.command.store.StoreAccess;
+import io.walrus.node.command.store.StoreContents;
 import io.walrus.node.storage.remote.AttachedStores;
 import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.ObjectKey;
 import io.walrus.node.storage.remote.PartitionCatalog;
+import io.walrus.node.storage.remote.RemoteStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -127,6 +136,74 @@ final class ScriptedCopiedStoreTest {
                 });
     }
 
+    @Test
+    void attachDoesNotListTheObjectsOfOtherTopicsOrClusters() throws IOException {
+        DirectoryStore store = directoryWith(Map.of());
+        addCatalog(store, "a", 1, "orders", "");
+        addCatalog(store, "a", 2, "other", "");
+        addCatalog(store, "b", 1, "orders", "");
+        for (String prefix : List.of("a/2", "b/1", "unrelated/files")) {
+            // Unlike a lack of permissions, this also fails a listing by root.
+            Path loop = Files.createDirectories(Path.of(store.toString(), prefix)).resolve("loop");
+            Files.createSymbolicLink(loop, loop);
+        }
+        StoreAccess access = accessTo(store, location -> store);
+
+        AttachPlan plan = AttachPlan.read(access, Optional.of("a"), Map.of("orders", "copy"));
+
+        assertThat(plan.gaps()).containsExactly("the offsets 0 to 1 of orders@0");
+    }
+
+    @Test
+    void unreachableLocationIsNotTriedForEachPartition() throws IOException {
+        DirectoryStore store = directoryWith(Map.of());
+        addCatalog(store, "a", 1, "orders", "/away");
+        addCatalog(store, "a", 2, "other", "/away");
+        var attempts = new ArrayList<String>();
+        RemoteStore.Opener unreachable =
+                location -> {
+                    attempts.add(location);
+                    throw new IOException("timed out");
+                };
+
+        StoreContents contents = StoreContents.read(accessTo(store, unreachable));
+
+        assertThat(attempts).containsExactly("/away");
+        assertThat(contents.clusters().get(0).topics())
+                .flatMap(StoreContents.History::warnings)
+                .hasSize(2)
+                .allMatch(warning -> warning.contains("timed out"));
+    }
+
+    /** Adds a topic with one row, but not that row's object. */
+    private static void addCatalog(
+            DirectoryStore store, String owner, long id, String name, String location)
+            throws IOException {
+        String random = "0123456789abcdef";
+        var copy = RemoteCopy.of(new ObjectKey(owner, id, 1, 1, random).toString(), 10, 5, 2, 0);
+        var size = new SegmentSize(2, 10, 0, 0);
+        var row = new PartitionCatalog.Row(1, 0, 1, size, Optional.empty(), Optional.of(copy));
+        var topic =
+                new PartitionCatalog.Topic(
+                        name,
+                        id,
+                        1,
+                        new TreeMap<>(),
+                        ReadRule.AS_NODE,
+                        0,
+                        RetentionRule.EVERYTHING);
+        var start = new TrimPoint(0, CursorPosition.START);
+        var catalog =
+                new PartitionCatalog(
+                        owner, List.of(), topic, 0, false, start, List.of(row.at(location)));
+        store.create(new CatalogKey(owner, id, 1, random).toString(), catalog.encode());
+    }
+
+    private static StoreAccess accessTo(DirectoryStore store, RemoteStore.Opener others) {
+        return new StoreAccess(
+                store.toString(), new AttachedStores(others).beside(store), Runnable::run);
+    }
+
     private void run(Consumer<TieredScript> steps) {
         TieredScript.run(
                 time,
@@ -140,9 +217,8 @@ final class ScriptedCopiedStoreTest {
     private AttachPlan planOf(
             TieredScript source, Map<String, byte[]> copied, Map<String, byte[]> original) {
         try {
-            DirectoryStore copy = directoryWith(copied);
-            var others = new AttachedStores(location -> directoryWith(original));
-            var access = new StoreAccess(copy.toString(), others.beside(copy), Runnable::run);
+            StoreAccess access =
+                    accessTo(directoryWith(copied), location -> directoryWith(original));
             return AttachPlan.read(access, Optional.of(ownerOf(source)), Map.of());
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);

@@ -10,6 +10,7 @@ import io.walrus.metadata.TrimPoint;
 import io.walrus.node.command.store.StoreContents.Cluster;
 import io.walrus.node.command.store.StoreContents.History;
 import io.walrus.node.storage.read.UnfinishedTransactions;
+import io.walrus.node.storage.remote.CatalogKey.Found;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.node.storage.remote.PartitionCatalog.Row;
 import io.walrus.node.storage.remote.PartitionCatalog.Topic;
@@ -22,6 +23,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +49,12 @@ public record AttachPlan(
     public static AttachPlan read(
             StoreAccess access, Optional<String> cluster, Map<String, String> names)
             throws IOException {
-        Cluster source = sourceOf(StoreContents.read(access), cluster, names.keySet());
+        Predicate<Found> isWanted =
+                found ->
+                        cluster.map(found.key().owner()::equals).orElse(true)
+                                && (names.isEmpty()
+                                        || names.containsKey(found.catalog().topic().name()));
+        Cluster source = sourceOf(StoreContents.read(access, isWanted), cluster, names.keySet());
         var topics = new TreeMap<String, History>();
         var gaps = new ArrayList<String>();
         var warnings = new ArrayList<String>();

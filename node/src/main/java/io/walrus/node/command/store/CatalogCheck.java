@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentMap;
 import java.util.stream.Collectors;
 
 /**
@@ -42,7 +43,14 @@ final class CatalogCheck {
     /** Why each of the other locations that the catalog names could not be read. */
     private final Map<String, String> unreadable = new TreeMap<>();
 
-    CatalogCheck(StoreAccess access, Found found) {
+    /**
+     * The same reasons, shared by all of a command's checks so that each need not wait for a
+     * timeout.
+     */
+    private final ConcurrentMap<String, String> failures;
+
+    CatalogCheck(StoreAccess access, Found found, ConcurrentMap<String, String> failures) {
+        this.failures = failures;
         this.location = access.location();
         this.store = access.objects();
         this.key = found.key();
@@ -77,14 +85,17 @@ final class CatalogCheck {
     }
 
     private Optional<List<Row>> existingElsewhere(Row row, String other) {
-        try {
-            return unreadable.containsKey(other)
-                    ? Optional.empty()
-                    : Optional.of(existingPartsOf(row));
-        } catch (IOException failure) {
-            unreadable.put(other, DirectoryStore.reasonOf(failure));
-            return Optional.empty();
+        String reason = failures.get(other);
+        if (reason == null) {
+            try {
+                return Optional.of(existingPartsOf(row));
+            } catch (IOException failure) {
+                reason = DirectoryStore.reasonOf(failure);
+                failures.put(other, reason);
+            }
         }
+        unreadable.put(other, reason);
+        return Optional.empty();
     }
 
     /** Returns the row itself if it is whole. A folded row loses only its absent pieces. */

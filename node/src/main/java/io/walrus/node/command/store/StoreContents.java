@@ -4,6 +4,7 @@ import io.walrus.cli.output.EntryWriter;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.node.command.store.CatalogCheck.Checked;
+import io.walrus.node.command.store.StoreAccess.Read;
 import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.CatalogKey.Found;
 import io.walrus.node.storage.remote.ObjectKey;
@@ -21,7 +22,9 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -147,12 +150,25 @@ public record StoreContents(String location, List<Cluster> clusters) {
 
     /** Reads and checks all catalogs, and fails if no cluster has used the store. */
     public static StoreContents read(StoreAccess access) throws IOException {
+        return read(access, any -> true);
+    }
+
+    /**
+     * Likewise, but checks only some catalogs, because a check lists all objects of a partition.
+     */
+    static StoreContents read(StoreAccess access, Predicate<Found> needsCheck) throws IOException {
+        var failures = new ConcurrentHashMap<String, String>();
+        Read<Found, Checked> check =
+                found ->
+                        needsCheck.test(found)
+                                ? new CatalogCheck(access, found, failures).run()
+                                : new Checked(found.key(), found.catalog(), List.of());
         ObjectStore store = access.objects();
         var clusters = new ArrayList<Cluster>();
         for (ObjectStore.Item child : store.listChildren("")) {
             if (child.key().endsWith("/")) {
                 String owner = child.key().substring(0, child.key().length() - 1);
-                clusterOf(access, owner).ifPresent(clusters::add);
+                clusterOf(access, owner, check).ifPresent(clusters::add);
             }
         }
         if (clusters.isEmpty()) {
@@ -162,8 +178,8 @@ public record StoreContents(String location, List<Cluster> clusters) {
         return new StoreContents(access.location(), clusters);
     }
 
-    private static Optional<Cluster> clusterOf(StoreAccess access, String owner)
-            throws IOException {
+    private static Optional<Cluster> clusterOf(
+            StoreAccess access, String owner, Read<Found, Checked> check) throws IOException {
         SortedMap<Long, List<CatalogKey>> keys = CatalogKey.list(access.objects(), owner);
         List<String> children =
                 access.objects().listChildren(owner + "/").stream()
@@ -175,7 +191,9 @@ public record StoreContents(String location, List<Cluster> clusters) {
         var unreadable = new ConcurrentSkipListSet<String>();
         Map<String, List<Checked>> byName =
                 access
-                        .readEach(keys.values(), listed -> newestOf(access, listed, unreadable))
+                        .readEach(
+                                keys.values(),
+                                listed -> newestOf(access, listed, check, unreadable))
                         .stream()
                         .flatMap(Optional::stream)
                         .collect(Collectors.groupingBy(one -> one.catalog().topic().name()));
@@ -191,13 +209,16 @@ public record StoreContents(String location, List<Cluster> clusters) {
     }
 
     private static Optional<Checked> newestOf(
-            StoreAccess access, List<CatalogKey> listed, Set<String> unreadable)
+            StoreAccess access,
+            List<CatalogKey> listed,
+            Read<Found, Checked> check,
+            Set<String> unreadable)
             throws IOException {
         List<CatalogKey> keys = listed;
         for (int attempts = 0; attempts < ATTEMPTS_MAX && !keys.isEmpty(); attempts++) {
             Optional<Found> found = CatalogKey.firstIntact(access.objects(), keys);
             if (found.isPresent()) {
-                return Optional.of(new CatalogCheck(access, found.get()).run());
+                return Optional.of(check.from(found.get()));
             }
             keys = CatalogKey.list(access.objects(), keys.get(0).owner(), keys.get(0).topicId());
         }

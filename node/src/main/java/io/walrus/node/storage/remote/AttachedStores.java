@@ -199,6 +199,14 @@ public final class AttachedStores {
                     .toList();
         }
 
+        /** The default would list every object below the prefix. */
+        @Override
+        public List<Item> listChildren(String prefix) throws IOException {
+            return RemoteCopy.locationOf(prefix).isEmpty()
+                    ? own.send().listChildren(prefix)
+                    : ObjectStore.super.listChildren(prefix);
+        }
+
         @Override
         public Upload create(String key) throws IOException {
             return toChange(key).create(key);
