@@ -38,9 +38,13 @@ class SourceRulesTest {
                             "(new CountDownLatch|\\.timer)\\([^()]+\\)\\s*\\.await\\(",
                             "\\.during\\(|\\.pollDelay\\((?!Duration\\.ZERO)"));
 
-    /** Simulated clients use a simulated clock, and the committer's queue waits for work. */
+    /**
+     * Simulated clients use a simulated clock, the committer's queue waits for work, and a job's
+     * progress only observes a stage.
+     */
     private static final Pattern NOT_A_SLEEP =
-            Pattern.compile("(clients(\\(\\))?|queue)\\s*\\.sleep\\(");
+            Pattern.compile(
+                    "(clients(\\(\\))?|queue)\\s*\\.sleep\\(|progress\\(\\)\\s*\\.during\\(");
 
     /** The test code that needs real time to pass, or cannot use Awaitility. */
     private static final List<String> MAY_PAUSE =
