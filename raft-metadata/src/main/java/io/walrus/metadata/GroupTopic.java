@@ -18,6 +18,16 @@ public record GroupTopic(long topicId, String group) {
     /** The start of every such name. */
     public static final String PREFIX = "__group.";
 
+    /**
+     * The setting of such a topic that says through which protocol the group was created. From
+     * {@link FeatureLevel#RESILIENCE} on, a new topic has {@link #NATIVE} until the Kafka port
+     * changes that. Older ones may lack the setting.
+     */
+    public static final String ORIGIN = "walrus.group.origin";
+
+    /** The {@link #ORIGIN} of a group that was not created by a Kafka client. */
+    public static final String NATIVE = "native";
+
     static final Pattern NAME = Pattern.compile("__group\\.(\\d{1,18})\\.(.+)");
 
     /** Parses a topic name, and returns empty if it is not the name of a group's topic. */

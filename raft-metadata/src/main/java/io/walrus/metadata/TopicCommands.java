@@ -10,9 +10,11 @@ import io.walrus.metadata.MetadataCommand.DeleteTopic;
 import io.walrus.metadata.MetadataCommand.MoveCursor;
 import io.walrus.metadata.MetadataCommand.SetReads;
 import io.walrus.metadata.MetadataCommand.SetReplicas;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** The rules of the commands that add and remove topics and move their cursors. */
@@ -34,6 +36,9 @@ final class TopicCommands {
             return misplaced.get();
         }
         TopicMetadata topic = PartitionCommands.begun(state, command.name(), command.placement());
+        if (GroupTopic.isOne(command.name()) && state.featureLevel() >= FeatureLevel.RESILIENCE) {
+            topic = topic.withSettings(new TreeMap<>(Map.of(GroupTopic.ORIGIN, GroupTopic.NATIVE)));
+        }
         return Commands.changed(PartitionCommands.withNew(state, topic.withReplicas(replicas)));
     }
 

@@ -22,6 +22,8 @@ import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -39,6 +41,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.ShareFetchResponse;
+import org.apache.kafka.common.requests.ShareGroupHeartbeatRequest;
 import org.apache.kafka.common.utils.Utils;
 
 /** The consumers of one share group, which read one partition, and what they have seen of it. */
@@ -108,6 +111,25 @@ final class ShareConsumers {
                 ProduceResponseData.class);
     }
 
+    /** Sends DeleteGroups until the coordinator gives a final answer. */
+    Errors delete() {
+        var request = new DeleteGroupsRequestData().setGroupsNames(List.of(GROUP));
+        var find = new FindCoordinatorRequestData().setKey(GROUP);
+        for (int attempt = 0; attempt < 100; attempt++) {
+            time.runFor(200);
+            int node = clients.cluster.anyMachine().id;
+            clients.await(ports.call(node, find, 3, FindCoordinatorResponseData.class));
+            Errors error =
+                    clients.await(ports.call(node, request, 2, DeleteGroupsResponseData.class))
+                            .map(reply -> Errors.forCode(reply.results().find(GROUP).errorCode()))
+                            .orElse(Errors.NETWORK_EXCEPTION);
+            if (!(error.exception() instanceof RetriableException)) {
+                return error;
+            }
+        }
+        throw new AssertionError("no node has answered DeleteGroups");
+    }
+
     void disconnect() {
         consumers.forEach(consumer -> consumer.link.close());
     }
@@ -173,6 +195,12 @@ final class ShareConsumers {
             } else if (!(error.exception() instanceof RetriableException)) {
                 time.fail(id + " would stop after " + reply);
             }
+        }
+
+        void leave() {
+            link.close();
+            memberEpoch = ShareGroupHeartbeatRequest.LEAVE_GROUP_MEMBER_EPOCH;
+            clients.await(heartbeat());
         }
 
         /** Loses its connection and its records. */

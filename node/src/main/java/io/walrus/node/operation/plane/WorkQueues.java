@@ -24,6 +24,15 @@ public interface WorkQueues {
             CursorPosition start,
             String user);
 
+    /**
+     * Records that a Kafka client has created a group. For a new group, call this before {@link
+     * #configure}, so that no failure leaves it unmarked.
+     */
+    CompletionStage<Void> markAsKafka(StoredTopic partition, String group, String user);
+
+    /** Makes a waiting worker on each node ask the group's coordinator again. */
+    void wakeAllWorkers(StoredTopic partition, String group);
+
     /** Makes a group continue at a place, and forgets its unfinished entries. */
     CompletionStage<Void> move(StoredTopic partition, String group, CursorPosition to);
 

@@ -7,6 +7,7 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.cursor.CursorBounds;
+import io.walrus.node.operation.group.GroupOrigin;
 import io.walrus.node.operation.group.GroupRestart;
 import io.walrus.node.operation.group.Groups;
 import io.walrus.node.operation.group.InheritedGroups;
@@ -72,7 +73,8 @@ public final class RoutedGroups {
     /** Likewise, for a step that stores settings, which creates the group's own topic first. */
     public <T> void configure(TopicMetadata topic, String group, Call<T> call, Step<T> step) {
         var attempt = new Attempt<>(topic, group, call, step);
-        attempt.whenKnown(attempt::toCoordinator, attempt::createIfAllFit);
+        attempt.whenKnown(
+                attempt::toCoordinator, () -> attempt.createIfAllFit(attempt::toCoordinator));
     }
 
     /**
@@ -102,6 +104,18 @@ public final class RoutedGroups {
     private CompletionStage<Void> allowMoves() {
         return Refusals.appliedNewFeature(
                 Upgrades.require(metadata, FeatureLevel.OPERATIONS), "the group was not moved");
+    }
+
+    /** Creates the group's own topic if it is missing, and marks it from this node. */
+    void markAsKafka(TopicMetadata topic, String group, Call<Void> call) {
+        var attempt = new Attempt<Void>(topic, group, call, this::markAsKafka);
+        attempt.whenKnown(attempt::runHere, () -> attempt.createIfAllFit(attempt::runHere));
+    }
+
+    private CompletionStage<Void> markAsKafka(TopicMetadata own) {
+        return Refusals.applied(
+                Upgrades.propose(metadata, GroupOrigin.kafkaMarkOf(own)),
+                "it is safe to repeat the request");
     }
 
     public void delete(TopicMetadata topic, String group, Call<Void> call) {
@@ -150,7 +164,8 @@ public final class RoutedGroups {
 
         void ask() {
             whenKnown(
-                    this::toCoordinator, () -> ifInherited(() -> create(true, inheritedCreator())));
+                    this::toCoordinator,
+                    () -> ifInherited(() -> create(true, inheritedCreator(), this::toCoordinator)));
         }
 
         /** A group may just have been created on another node. */
@@ -179,7 +194,7 @@ public final class RoutedGroups {
         }
 
         /** Partition 0 comes first, so a refusal there leaves the group in no partition. */
-        void createIfAllFit() {
+        void createIfAllFit(Consumer<TopicMetadata> next) {
             ClusterMetadata view = metadata.view();
             String user = call.chargedUser();
             long lacking =
@@ -191,7 +206,7 @@ public final class RoutedGroups {
                             .count();
             Optional<RefusedException> refusal =
                     lacking > 1 ? changes.refusalToAdd((int) lacking, user) : Optional.empty();
-            refusal.ifPresentOrElse(call::refuse, () -> create(false, user));
+            refusal.ifPresentOrElse(call::refuse, () -> create(false, user, next));
         }
 
         private String inheritedCreator() {
@@ -200,12 +215,14 @@ public final class RoutedGroups {
                     .orElse(Shares.EXEMPT);
         }
 
-        void create(boolean inherits, String user) {
+        void create(boolean inherits, String user, Consumer<TopicMetadata> next) {
             Stages.onComplete(
-                    changes.register(ownName, user), created -> onCreated(inherits), call::refuse);
+                    changes.register(ownName, user),
+                    created -> onCreated(inherits, next),
+                    call::refuse);
         }
 
-        private void onCreated(boolean inherits) {
+        private void onCreated(boolean inherits, Consumer<TopicMetadata> next) {
             Optional<TopicMetadata> own = metadata.view().topic(ownName);
             if (own.isEmpty()) {
                 refuseDeleted();
@@ -217,7 +234,7 @@ public final class RoutedGroups {
                         deleted -> refuseUnknown(),
                         failure -> refuseUnknown());
             } else {
-                toCoordinator(own.get());
+                next.accept(own.get());
             }
         }
 

@@ -122,6 +122,12 @@ public final class Watches {
         watch(coordinator, state, GROUP_SEGMENT, 0);
     }
 
+    /** Signals {@link Event#WORK} on every node, whether or not the group has an entry. */
+    public void signalGroupEverywhere(String state) {
+        var signal = new Item(true, state, GROUP_SEGMENT, 0);
+        metadata.view().nodes().keySet().forEach(node -> link(node).send(signal));
+    }
+
     /** Accepts the watches and signals of a node. */
     public void receive(int node, List<Item> items) {
         Link link = link(node);

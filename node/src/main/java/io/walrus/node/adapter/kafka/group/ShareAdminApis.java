@@ -7,7 +7,7 @@ import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
-import io.walrus.node.task.Stages;
+import io.walrus.node.task.ConcurrencyLimit;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,9 +32,16 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Lists, describes and deletes share groups. Every work queue is one, whichever protocol has
  * created it. It may have the same id as a consumer group, which then takes precedence.
+ * DeleteGroups spares the queues that no Kafka client has created, because tools for consumer
+ * groups send it too.
  */
 final class ShareAdminApis {
     private static final String TYPE = "share";
+
+    /**
+     * Each deletion pauses to find waiting workers, so a request deletes several groups at once.
+     */
+    private static final int DELETIONS_MAX = 32;
 
     private final KafkaServices services;
     private final Coordinators coordinators;
@@ -297,30 +304,36 @@ final class ShareAdminApis {
     CompletionStage<DeleteGroupsResponseData> delete(KafkaRequest request) {
         return consumerGroups
                 .delete(request)
-                .thenCompose(
-                        reply -> {
-                            List<DeletableGroupResult> unknown =
-                                    reply.results().stream()
-                                            .filter(
-                                                    one ->
-                                                            one.errorCode()
-                                                                    == Errors.GROUP_ID_NOT_FOUND
-                                                                            .code())
-                                            .toList();
-                            return unknown.isEmpty()
-                                    ? CompletableFuture.completedStage(reply)
-                                    : services.metadata()
-                                            .catchUp()
-                                            .thenCompose(
-                                                    isCurrent ->
-                                                            Stages.inOrder(
-                                                                    unknown,
-                                                                    result ->
-                                                                            delete(
-                                                                                    request,
-                                                                                    result)))
-                                            .thenApply(done -> reply);
-                        });
+                .thenCompose(reply -> deleteShareGroups(request, reply).thenApply(done -> reply));
+    }
+
+    private CompletionStage<?> deleteShareGroups(
+            KafkaRequest request, DeleteGroupsResponseData reply) {
+        List<DeletableGroupResult> unknown =
+                reply.results().stream()
+                        .filter(one -> one.errorCode() == Errors.GROUP_ID_NOT_FOUND.code())
+                        .toList();
+        if (unknown.isEmpty()) {
+            return CompletableFuture.completedStage(null);
+        }
+        var limit = new ConcurrencyLimit(DELETIONS_MAX);
+        return services.metadata()
+                .catchUp()
+                .thenCompose(isCurrent -> limit.each(unknown, result -> delete(request, result)));
+    }
+
+    /** Native queues affect neither the result nor the rights that the client needs. */
+    private List<TopicMetadata> partitionsToDelete(Shard shard, KafkaRights rights, String group) {
+        List<TopicMetadata> partitions =
+                ShareQueues.createdByKafka(services.metadata().view(), group);
+        if (!mayOnQueues(rights, Operation.DELETE, group, partitions)) {
+            throw rights.refusalOnGroup(Operation.DELETE, group);
+        }
+        requireEmpty(shard, group);
+        if (partitions.isEmpty()) {
+            throw Errors.GROUP_ID_NOT_FOUND.exception();
+        }
+        return partitions;
     }
 
     private CompletionStage<Void> delete(KafkaRequest request, DeletableGroupResult result) {
@@ -330,14 +343,11 @@ final class ShareAdminApis {
                         request,
                         Operation.DELETE,
                         group,
-                        shard ->
-                                shard.confirm(
-                                        deletablePartitions(
-                                                services, shard, request.rights(), group)))
+                        shard -> shard.confirm(partitionsToDelete(shard, request.rights(), group)))
                 .thenCompose(
                         partitions ->
                                 new ShareQueues(services, request.rights(), group)
-                                        .delete(partitions))
+                                        .deleteUnlessAwaited(partitions))
                 .handle(
                         (done, failure) ->
                                 failure == null ? Errors.NONE : Errors.forException(failure))

@@ -9,6 +9,7 @@ import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.adapter.kafka.api.ShareSettings;
+import io.walrus.node.operation.group.GroupOrigin;
 import io.walrus.node.operation.group.GroupSettings;
 import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.operation.plane.WorkQueue;
@@ -17,6 +18,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
+import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
@@ -26,12 +28,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -49,6 +53,9 @@ import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 final class ShareQueues {
     /** Limits the calls that one request has in flight. */
     static final int CALLS_MAX = 16;
+
+    /** The time that a worker has to ask for entries after it was woken. */
+    private static final long WAKE_MILLIS = 250;
 
     private static final String BY_DURATION = "by_duration:";
 
@@ -89,6 +96,19 @@ final class ShareQueues {
                 .toList();
     }
 
+    /**
+     * Like {@link #partitionsOf}, but only of topics in which Kafka clients created every queue.
+     */
+    static List<TopicMetadata> createdByKafka(ClusterMetadata view, String group) {
+        List<TopicMetadata> all = partitionsOf(view, group);
+        Set<String> spared =
+                all.stream()
+                        .filter(one -> GroupOrigin.of(view, one, group) != GroupOrigin.KAFKA)
+                        .map(TopicMetadata::topicName)
+                        .collect(Collectors.toSet());
+        return all.stream().filter(one -> !spared.contains(one.topicName())).toList();
+    }
+
     static List<String> topicsOf(List<TopicMetadata> partitions) {
         return partitions.stream().map(TopicMetadata::topicName).distinct().toList();
     }
@@ -112,38 +132,59 @@ final class ShareQueues {
      */
     CompletionStage<Void> prepare(TopicMetadata partition, ShareSettings settings) {
         return translated(
-                report(partition)
-                        .thenCompose(
-                                found -> {
-                                    if (found.isEmpty()) {
-                                        return create(
-                                                partition,
-                                                settings,
-                                                () ->
-                                                        startOf(
-                                                                StoredTopic.of(partition),
-                                                                settings.start()));
-                                    }
-                                    GroupReport queue = found.get();
-                                    int wanted =
-                                            settings.deliveriesMax().orElse(queue.maxDeliveries());
-                                    if (wanted == queue.maxDeliveries()) {
-                                        return CompletableFuture.completedStage(null);
-                                    }
-                                    if (!rights.mayRead(partition.topicName())) {
-                                        throw new TopicAuthorizationException(
-                                                Set.of(partition.topicName()));
-                                    }
-                                    return plane.queues()
-                                            .configure(
-                                                    StoredTopic.of(partition),
-                                                    group,
-                                                    new GroupSettings(
-                                                            wanted, queue.deadLetterTopic()),
-                                                    new CursorPosition(
-                                                            queue.segment(), queue.offset()),
-                                                    rights.chargedUser());
-                                }));
+                report(partition).thenCompose(found -> prepare(partition, settings, found)));
+    }
+
+    private CompletionStage<Void> prepare(
+            TopicMetadata partition, ShareSettings settings, Optional<GroupReport> found) {
+        if (found.isEmpty()) {
+            return create(
+                    partition,
+                    settings,
+                    () -> startOf(StoredTopic.of(partition), settings.start()));
+        }
+        return limitDeliveries(partition, settings, found.get())
+                .thenCompose(limited -> markIfUnknown(partition, found.get()));
+    }
+
+    private CompletionStage<Void> limitDeliveries(
+            TopicMetadata partition, ShareSettings settings, GroupReport queue) {
+        int wanted = settings.deliveriesMax().orElse(queue.maxDeliveries());
+        if (wanted == queue.maxDeliveries()) {
+            return CompletableFuture.completedStage(null);
+        }
+        if (!rights.mayRead(partition.topicName())) {
+            throw new TopicAuthorizationException(Set.of(partition.topicName()));
+        }
+        return configure(
+                partition,
+                new GroupSettings(wanted, queue.deadLetterTopic()),
+                new CursorPosition(queue.segment(), queue.offset()));
+    }
+
+    /**
+     * A queue of unknown origin counts as Kafka's once a share consumer uses it, unless it has
+     * settings that only a native client can choose.
+     */
+    private CompletionStage<Void> markIfUnknown(TopicMetadata partition, GroupReport queue) {
+        String topic = partition.topicName();
+        boolean mayBeFromKafka =
+                GroupOrigin.of(services.metadata().view(), partition, group) == GroupOrigin.UNKNOWN
+                        && !queue.byKey()
+                        && queue.deadLetterTopic().equals(DeadLetterRights.defaultOf(topic, group));
+        return mayBeFromKafka && rights.mayRead(topic)
+                ? mark(partition)
+                : CompletableFuture.completedStage(null);
+    }
+
+    private CompletionStage<Void> mark(TopicMetadata partition) {
+        return plane.queues().markAsKafka(StoredTopic.of(partition), group, rights.chargedUser());
+    }
+
+    private CompletionStage<Void> configure(
+            TopicMetadata partition, GroupSettings settings, CursorPosition start) {
+        return plane.queues()
+                .configure(StoredTopic.of(partition), group, settings, start, rights.chargedUser());
     }
 
     private CompletionStage<CursorPosition> startOf(StoredTopic partition, String reset) {
@@ -188,16 +229,10 @@ final class ShareQueues {
                         why -> {
                             throw new TopicAuthorizationException(why);
                         });
+        var chosen = new GroupSettings(deliveriesMax, letters);
         return start.get()
-                .thenCompose(
-                        place ->
-                                plane.queues()
-                                        .configure(
-                                                StoredTopic.of(partition),
-                                                group,
-                                                new GroupSettings(deliveriesMax, letters),
-                                                place,
-                                                rights.chargedUser()));
+                .thenCompose(place -> mark(partition).thenApply(marked -> place))
+                .thenCompose(place -> configure(partition, chosen, place));
     }
 
     /** Makes a partition's queue continue at an offset, and creates it there if it is missing. */
@@ -228,20 +263,65 @@ final class ShareQueues {
      * right.
      */
     CompletionStage<?> delete(List<TopicMetadata> partitions) {
+        return delete(partitions, () -> checkEach(partitions, this::requireIdleQueue));
+    }
+
+    /** Likewise, but a queue is also in use while a worker waits for its entries. */
+    CompletionStage<?> deleteUnlessAwaited(List<TopicMetadata> partitions) {
+        return delete(partitions, () -> requireNoWorkers(partitions));
+    }
+
+    private CompletionStage<?> delete(
+            List<TopicMetadata> partitions, Supplier<CompletionStage<?>> requireUnused) {
         return translated(
-                CompletableFuture.completedStage(topicsOf(partitions))
-                        .thenAccept(
-                                topics ->
-                                        topics.forEach(
-                                                topic ->
-                                                        require(
-                                                                new GroupCommand.Delete(
-                                                                        topic, group))))
+                CompletableFuture.completedStage(partitions)
+                        .thenAccept(this::requireRightToDelete)
+                        .thenCompose(allowed -> requireUnused.get())
                         .thenCompose(
-                                allowed ->
-                                        new ConcurrencyLimit(CALLS_MAX)
-                                                .each(partitions, this::requireIdleQueue))
-                        .thenCompose(idle -> firstPartitionsFirst(partitions, this::deleteQueue)));
+                                unused -> firstPartitionsFirst(partitions, this::deleteQueue)));
+    }
+
+    private void requireRightToDelete(List<TopicMetadata> partitions) {
+        topicsOf(partitions).forEach(topic -> require(new GroupCommand.Delete(topic, group)));
+    }
+
+    /**
+     * Workers wait on any node, and the coordinator knows only how long ago one has asked it. They
+     * are therefore woken. The pause before that separates their requests from those of consumers
+     * that have just left.
+     */
+    private CompletionStage<?> requireNoWorkers(List<TopicMetadata> partitions) {
+        Scheduler scheduler = services.scheduler();
+        long startNanos = scheduler.nanoTime();
+        return scheduler
+                .delay(WAKE_MILLIS)
+                .thenRun(() -> partitions.forEach(this::wakeWorkers))
+                .thenCompose(woken -> scheduler.delay(WAKE_MILLIS))
+                .thenCompose(over -> checkEach(partitions, one -> requireNoTake(one, startNanos)));
+    }
+
+    private void wakeWorkers(TopicMetadata partition) {
+        plane.queues().wakeAllWorkers(StoredTopic.of(partition), group);
+    }
+
+    private CompletionStage<Void> requireNoTake(TopicMetadata partition, long sinceNanos) {
+        long millis = TimeUnit.NANOSECONDS.toMillis(services.scheduler().nanoTime() - sinceNanos);
+        return report(partition)
+                .thenAccept(found -> found.ifPresent(queue -> requireIdleFor(queue, millis)));
+    }
+
+    private void requireIdleFor(GroupReport queue, long millis) {
+        requireIdle(queue);
+        if (Objects.requireNonNullElse(queue.lastTakeMillis(), Long.MAX_VALUE) < millis) {
+            throw new GroupNotEmptyException(
+                    "workers of group %s are waiting for records of %s; stop them first"
+                            .formatted(group, queue.topic()));
+        }
+    }
+
+    private static CompletionStage<?> checkEach(
+            List<TopicMetadata> partitions, Function<TopicMetadata, CompletionStage<Void>> check) {
+        return new ConcurrencyLimit(CALLS_MAX).each(partitions, check);
     }
 
     private CompletionStage<Void> requireIdleQueue(TopicMetadata partition) {

@@ -314,10 +314,11 @@ final class ShareGroupsTest {
         assertThat(admin.listGroups().all().get())
                 .map(GroupListing::groupId)
                 .doesNotContain("busy");
+        assertThatThrownBy(() -> admin.deleteConsumerGroups(List.of("busy")).all().get())
+                .hasCauseInstanceOf(GroupIdNotFoundException.class);
         Map<TopicPartition, Long> end = Map.of(new TopicPartition("busy", 0), 1L);
         assertThat(
                         List.of(
-                                admin.deleteConsumerGroups(List.of("busy")).all(),
                                 admin.deleteShareGroupOffsets("busy", Set.of("busy")).all(),
                                 admin.alterShareGroupOffsets("busy", end).all()))
                 .allSatisfy(
