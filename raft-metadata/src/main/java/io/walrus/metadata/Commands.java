@@ -37,6 +37,9 @@ final class Commands {
         if (command instanceof FoldCommand fold) {
             return FoldCommands.apply(state, fold);
         }
+        if (command instanceof MergeUploaded merge) {
+            return FoldCommands.merge(state, merge);
+        }
         return command instanceof TieringCommand it
                 ? TieringCommands.apply(state, it)
                 : TieringCommands.withExpired(state, command, bySubject(state, command));

@@ -41,7 +41,7 @@ final class CompactionCommands {
         }
         return command instanceof BeginCompaction
                 ? begin(state, topic, passes, command.generation())
-                : publish(state, topic, passes, (PublishCompacted) command);
+                : publish(state, topic, passes, (PublishCompacted) command, Optional.empty());
     }
 
     /** The old segments of any topic may be merged. */
@@ -80,11 +80,13 @@ final class CompactionCommands {
         return Commands.changed(state.withTopic(topic.withCompaction(begun)));
     }
 
-    private static Transition publish(
+    /** Inputs with objects need the manifest that lists them. */
+    static Transition publish(
             ClusterMetadata state,
             TopicMetadata topic,
             CompactionState passes,
-            PublishCompacted command) {
+            PublishCompacted command,
+            Optional<RemoteCopy> manifest) {
         int number = command.inputs().get(0).number();
         if (topic.segment(number)
                 .flatMap(SegmentMetadata::compacted)
@@ -96,7 +98,7 @@ final class CompactionCommands {
         }
         List<SegmentMetadata> inputs = runOf(topic, number, command.inputs().size());
         Optional<Transition> refusal =
-                checkInputs(state, inputs, command)
+                checkInputs(state, inputs, command, manifest.isPresent())
                         .or(() -> checkOutput(state, inputs, command.compacted()))
                         .or(
                                 () ->
@@ -121,9 +123,10 @@ final class CompactionCommands {
             if (segment.number() < number) {
                 segments.add(mayDropTombstones ? outdated(segment, passes) : segment);
             } else if (segment.number() == number) {
-                segments.add(
+                SegmentMetadata output =
                         merged(inputs, command.holders(), command.size())
-                                .withCompacted(command.compacted()));
+                                .withCompacted(command.compacted());
+                segments.add(manifest.map(output::withRemote).orElse(output));
             } else if (segment.number() > inputs.get(inputs.size() - 1).number()) {
                 segments.add(segment);
             }
@@ -142,12 +145,15 @@ final class CompactionCommands {
     }
 
     private static Optional<Transition> checkInputs(
-            ClusterMetadata state, List<SegmentMetadata> inputs, PublishCompacted command) {
+            ClusterMetadata state,
+            List<SegmentMetadata> inputs,
+            PublishCompacted command,
+            boolean hasManifest) {
         List<Input> found =
                 inputs.stream()
                         .filter(input -> input.endOffset().isPresent() && !input.isGivenUp())
                         .filter(input -> input.generation() < command.generation())
-                        .filter(input -> input.remote().isEmpty())
+                        .filter(input -> hasManifest || input.remote().isEmpty())
                         .map(Input::of)
                         .toList();
         return found.equals(command.inputs())

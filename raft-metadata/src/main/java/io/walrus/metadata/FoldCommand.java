@@ -68,16 +68,8 @@ public sealed interface FoldCommand extends MetadataCommand {
 
         /** Returns whether a segment can be an input. The first input must also have entries. */
         public static boolean accepts(TopicMetadata topic, SegmentMetadata segment) {
-            return segment.endOffset().isPresent()
-                    && segment.loss() == Loss.NONE
-                    && !segment.isCleaned()
-                    && topic.isStable(segment.number())
-                    && (segment.isSealedEmpty()
-                            ? segment.remote().isEmpty()
-                            : segment.isOffloaded()
-                                    && segment.isUploaded()
-                                    && !segment.remote().orElseThrow().isSlice()
-                                    && !segment.remote().orElseThrow().isAttached());
+            return (segment.isSealedEmpty() || segment.isOffloaded())
+                    && FoldCommands.canBeListed(topic, segment);
         }
 
         /**

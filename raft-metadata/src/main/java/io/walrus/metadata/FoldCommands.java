@@ -10,8 +10,12 @@ import io.walrus.metadata.Tiering.Garbage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 
-/** The rules of each {@link FoldCommand}. A replaced manifest expires, but its pieces never do. */
+/**
+ * The rules of each {@link FoldCommand} and of {@link MergeUploaded}. A replaced manifest expires,
+ * but its pieces never do.
+ */
 final class FoldCommands {
     private FoldCommands() {}
 
@@ -20,13 +24,7 @@ final class FoldCommands {
         if (topic == null) {
             return TopicCommands.gone(state, command.segment().topic());
         }
-        Optional<SegmentMetadata> folded =
-                topic.segment(command.segment().number())
-                        .filter(
-                                one ->
-                                        one.remote()
-                                                .map(RemoteCopy::key)
-                                                .equals(Optional.of(command.key())));
+        Optional<SegmentMetadata> folded = foldedBy(topic, command);
         if (command instanceof Fold && folded.isPresent()) {
             return Commands.unchanged(state);
         }
@@ -52,7 +50,69 @@ final class FoldCommands {
                                         "none"));
     }
 
-    private static Transition fold(ClusterMetadata state, TopicMetadata topic, Fold command) {
+    static Transition merge(ClusterMetadata state, MergeUploaded command) {
+        Fold fold = command.fold();
+        String name = command.merge().topic();
+        TopicMetadata topic = TopicCommands.topicWithId(state, name, command.merge().topicId());
+        if (topic == null) {
+            return TopicCommands.gone(state, name);
+        }
+        if (foldedBy(topic, fold).isPresent()) {
+            return Commands.unchanged(state);
+        }
+        Optional<Transition> refusal = check(state, topic, fold, "local", MergeUploaded::accepts);
+        if (refusal.isPresent()) {
+            return refusal.get();
+        }
+        RemoteCopy manifest = manifestOf(fold);
+        long records = command.merge().compacted().records();
+        if (records != manifest.records()) {
+            return Commands.refused(
+                    state,
+                    RefusalCode.WRONG_COUNT,
+                    manifest.records() + " records, as in the objects",
+                    records);
+        }
+        Transition merged =
+                CompactionCommands.publish(
+                        state, topic, passesOf(topic), command.merge(), Optional.of(manifest));
+        if (!merged.outcome().isApplied()) {
+            return merged;
+        }
+        Tiering published = state.tiering().orElseThrow().withoutUpload(fold.key());
+        return Commands.changed(
+                withExpiredManifests(merged.next().withTiering(published), inputsOf(topic, fold)));
+    }
+
+    /** Returns whether a manifest can describe a segment, wherever its replicas are. */
+    static boolean canBeListed(TopicMetadata topic, SegmentMetadata segment) {
+        return segment.endOffset().isPresent()
+                && segment.loss() == Loss.NONE
+                && !segment.isCleaned()
+                && topic.isStable(segment.number())
+                && (segment.isSealedEmpty()
+                        ? segment.remote().isEmpty()
+                        : segment.isUploaded()
+                                && !segment.remote().orElseThrow().isSlice()
+                                && !segment.remote().orElseThrow().isAttached());
+    }
+
+    private static Optional<SegmentMetadata> foldedBy(TopicMetadata topic, FoldCommand command) {
+        Optional<String> key = Optional.of(command.key());
+        return topic.segment(command.segment().number())
+                .filter(one -> one.remote().map(RemoteCopy::key).equals(key));
+    }
+
+    private static List<SegmentMetadata> inputsOf(TopicMetadata topic, Fold command) {
+        return CompactionCommands.runOf(topic, command.segment().number(), command.inputs().size());
+    }
+
+    private static Optional<Transition> check(
+            ClusterMetadata state,
+            TopicMetadata topic,
+            Fold command,
+            String kind,
+            BiPredicate<TopicMetadata, SegmentMetadata> accepts) {
         if (state.tiering()
                 .map(tiering -> tiering.uploads().get(command.key()))
                 .filter(
@@ -60,21 +120,29 @@ final class FoldCommands {
                                 upload.topicId() == topic.id()
                                         && upload.segment().equals(command.segment()))
                 .isEmpty()) {
-            return wrongState(state, "a running upload of " + command.key(), "none");
+            return Optional.of(wrongState(state, "a running upload of " + command.key(), "none"));
         }
-        List<SegmentMetadata> inputs =
-                CompactionCommands.runOf(
-                        topic, command.segment().number(), command.inputs().size());
+        List<SegmentMetadata> inputs = inputsOf(topic, command);
         if (inputs.isEmpty()
                 || inputs.get(0).isSealedEmpty()
-                || !inputs.stream().allMatch(input -> Fold.accepts(topic, input))
+                || !inputs.stream().allMatch(input -> accepts.test(topic, input))
                 || !command.equals(
                         Fold.of(topic, inputs, command.key(), command.manifestBytes()))) {
-            return wrongState(
-                    state,
-                    "the offloaded segments that " + command.key() + " lists",
-                    "changed ones");
+            return Optional.of(
+                    wrongState(
+                            state,
+                            "the " + kind + " segments that " + command.key() + " lists",
+                            "changed ones"));
         }
+        return Optional.empty();
+    }
+
+    private static Transition fold(ClusterMetadata state, TopicMetadata topic, Fold command) {
+        Optional<Transition> refusal = check(state, topic, command, "offloaded", Fold::accepts);
+        if (refusal.isPresent()) {
+            return refusal.get();
+        }
+        List<SegmentMetadata> inputs = inputsOf(topic, command);
         long bytes =
                 inputs.stream()
                         .flatMap(input -> input.size().stream())
@@ -226,6 +294,12 @@ final class FoldCommands {
         int at = topic.indexUpTo(inputs.get(0).number());
         segments.subList(at, at + inputs.size()).clear();
         segments.addAll(at, outputs);
+        TopicMetadata replaced = CompactionCommands.stopped(topic.withCompactedSegments(segments));
+        return Commands.changed(withExpiredManifests(state, inputs).withTopic(replaced));
+    }
+
+    private static ClusterMetadata withExpiredManifests(
+            ClusterMetadata state, List<SegmentMetadata> inputs) {
         ClusterMetadata next = state;
         for (RemoteCopy copy : inputs.stream().flatMap(input -> input.remote().stream()).toList()) {
             if (copy.isManifest() && !copy.isAttached()) {
@@ -236,8 +310,7 @@ final class FoldCommands {
                                         .withGarbage(copy.key(), Garbage.EXPIRED));
             }
         }
-        return Commands.changed(
-                next.withTopic(CompactionCommands.stopped(topic.withCompactedSegments(segments))));
+        return next;
     }
 
     private static boolean fits(RemoteCopy copy, long count) {

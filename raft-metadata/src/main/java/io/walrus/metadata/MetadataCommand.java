@@ -24,6 +24,7 @@ public sealed interface MetadataCommand
                 MetadataCommand.OfLaterLevels,
                 ChangeAccess,
                 FoldCommand,
+                MergeUploaded,
                 TieringCommand,
                 RestoreCommand {
 

@@ -115,9 +115,8 @@ final class TieringCommands {
         if (!tiering.mayWrite(key) || hasKey(segment.get(), key)) {
             return wrongState(state, "a new key below " + tiering.owner(), key);
         }
-        // The upload for an offloaded segment is the manifest of a run that begins with it.
         boolean isTaken =
-                (segment.get().isUploaded() && !segment.get().isOffloaded())
+                (segment.get().isUploaded() && !mayBeManifest(state, upload, segment.get()))
                         || tiering.uploads().values().stream()
                                 .anyMatch(
                                         other ->
@@ -127,6 +126,18 @@ final class TieringCommands {
         return isTaken
                 ? wrongState(state, "one upload of " + upload.segment(), "another")
                 : Commands.changed(state.withTiering(tiering.withUpload(key, upload)));
+    }
+
+    /** A manifest is uploaded for the first segment of the run that it lists. */
+    private static boolean mayBeManifest(
+            ClusterMetadata state, Upload upload, SegmentMetadata first) {
+        boolean isMerging =
+                state.topic(upload.segment().topic())
+                        .flatMap(TopicMetadata::compaction)
+                        .filter(CompactionState::isRunning)
+                        .isPresent();
+        return first.isOffloaded()
+                || (isMerging && state.featureLevel() >= FeatureLevel.RESILIENCE);
     }
 
     /** Returns an upload's segment, if that is still the same and may be uploaded. */

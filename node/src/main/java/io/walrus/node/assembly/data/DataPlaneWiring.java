@@ -91,6 +91,7 @@ import io.walrus.node.segment.replica.ReplicaMonitor;
 import io.walrus.node.segment.replica.Replication;
 import io.walrus.node.segment.replica.SegmentPacker;
 import io.walrus.node.segment.replica.UnreplicatedSegments;
+import io.walrus.node.segment.retention.DelayedSeals;
 import io.walrus.node.segment.retention.NodeSurvey;
 import io.walrus.node.segment.retention.Readers;
 import io.walrus.node.segment.retention.RecentSkips;
@@ -301,6 +302,10 @@ public final class DataPlaneWiring {
                         scheduler);
 
         var dumps = new SegmentDumps(metadata, reads);
+        var witnesses =
+                new WitnessLinks(
+                        self.nodeId(), metadata, store.remote(), peers::askNode, scheduler);
+        this.tiering = new TieringWork(tieringNode, witnesses, cleaning.old(), this::pausedMillis);
         var cleaner =
                 new Cleaner(
                         new CleanerNode(
@@ -320,6 +325,7 @@ public final class DataPlaneWiring {
                                         skips::skipHoles),
                                 positions::placesInUse,
                                 appends::checkpointProducers,
+                                tiering.uploadedSegments(),
                                 load,
                                 memory.budget(NodeMemory.Use.BACKGROUND),
                                 scheduler),
@@ -389,9 +395,7 @@ public final class DataPlaneWiring {
         this.waits = new WaitHandlers(metadata, longPolls, watches);
         var registration =
                 new StoreRegistration(self.nodeId(), metadata, store.remote(), scheduler);
-        var witnesses =
-                new WitnessLinks(
-                        self.nodeId(), metadata, store.remote(), peers::askNode, scheduler);
+
         var table = new VerbTable();
         this.handlers = new RequestHandlers(router, table);
         table.fill(
@@ -439,12 +443,11 @@ public final class DataPlaneWiring {
                                 replication,
                                 reconciler,
                                 topic -> waiters.isAwaited(Waiters.Event.RECOVERY, topic)));
-        this.tiering =
-                new TieringWork(tieringNode, witnesses, cleaning.old(), cleaner::pausedMillis);
         var maintenance = new Maintenance(metadata);
         maintenance.addMonitor(() -> peers.keepOnly(metadata.view().nodes().values()));
         maintenance.add(new AbandonedSegments(metadata));
         maintenance.add(retention);
+        maintenance.add(new DelayedSeals(self, metadata, store.failingWork(), store.clock()));
         maintenance.add(cleaner);
         maintenance.add(groups);
         maintenance.add(coordinators);
@@ -594,5 +597,10 @@ public final class DataPlaneWiring {
         return segment.knownIn(view)
                 .flatMap(known -> segment.topic().knownIn(view))
                 .flatMap(TopicMetadata::transactions);
+    }
+
+    /** The cleaner is created after tiering, which writes its manifests. */
+    private long pausedMillis(StoredTopic partition) {
+        return observed.cleaner().pausedMillis(partition);
     }
 }

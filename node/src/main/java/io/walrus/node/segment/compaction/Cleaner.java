@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -387,6 +388,10 @@ public final class Cleaner extends JobRunner {
             Map<Integer, SegmentSize> sizes) {
         boolean compacts = isEnabled(topic);
         Set<Integer> ready = compacts ? live : readyToMerge(view, live, sizes);
+        Predicate<SegmentMetadata> suitsTier =
+                isUploading(topic)
+                        ? node.uploaded().mergeableIn(topic)
+                        : segment -> segment.remote().isEmpty();
         return new CompactionPlan.Facts(
                 topic,
                 view.retentionOf(topic),
@@ -394,7 +399,7 @@ public final class Cleaner extends JobRunner {
                 segment -> !segment.liveHolders(view, live).isEmpty(),
                 segment ->
                         !segment.isGivenUp()
-                                && segment.remote().isEmpty()
+                                && suitsTier.test(segment)
                                 && !SetAsideCopies.isCountedAsEmpty(segment)
                                 && (compacts || ready.containsAll(segment.holders(view))),
                 options.mergedBytesMax(),
@@ -434,14 +439,14 @@ public final class Cleaner extends JobRunner {
     }
 
     private boolean mayBeDue(TopicMetadata topic) {
+        int mergingLevel = isUploading(topic) ? FeatureLevel.RESILIENCE : FeatureLevel.SAFEGUARDS;
         return isEnabled(topic)
                 || (options.old().mayBeDueIn(topic)
-                        && !isFoldedInstead(topic)
                         && !topic.isInternal()
-                        && node.metadata().view().featureLevel() >= FeatureLevel.SAFEGUARDS);
+                        && node.metadata().view().featureLevel() >= mergingLevel);
     }
 
-    private boolean isFoldedInstead(TopicMetadata topic) {
+    private boolean isUploading(TopicMetadata topic) {
         return topic.isTiered() && node.metadata().view().tiering().isPresent();
     }
 

@@ -41,6 +41,7 @@ public record CleanerNode(
         Readers readers,
         Function<TopicMetadata, CompletionStage<List<InUse>>> placesInUse,
         Function<TopicMetadata, CompletionStage<Boolean>> checkpoint,
+        UploadedSegments uploaded,
         AppendLoad load,
         MemoryBudget memory,
         Scheduler scheduler) {}

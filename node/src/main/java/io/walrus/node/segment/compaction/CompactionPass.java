@@ -217,7 +217,7 @@ final class CompactionPass {
                             run.stream()
                                     .dropWhile(one -> scanner.isRemoved(one.segment()))
                                     .toList();
-                    if (left.stream().allMatch(one -> one.segment().isSealedEmpty())) {
+                    if (!canBeRewritten(left.stream().map(Input::segment).toList())) {
                         return CompletableFuture.completedStage(false);
                     }
                     return replace(left, obsolete)
@@ -228,6 +228,13 @@ final class CompactionPass {
                                                     ? CompletableFuture.completedStage(true)
                                                     : CompletableFuture.failedStage(failure));
                 });
+    }
+
+    /** A manifest lists several segments, and begins with entries. */
+    private static boolean canBeRewritten(List<SegmentMetadata> run) {
+        return OldSegments.hasObjects(run)
+                ? run.size() > 1 && !run.get(0).isSealedEmpty()
+                : !run.stream().allMatch(SegmentMetadata::isSealedEmpty);
     }
 
     private CompletionStage<Void> replace(List<Input> run, ObsoleteRecords obsolete) {
@@ -308,7 +315,11 @@ final class CompactionPass {
                                         holders,
                                         compacted,
                                         size))
-                .thenCompose(command -> propose(node, command))
+                .thenCompose(
+                        command ->
+                                OldSegments.hasObjects(inputs)
+                                        ? node.uploaded().publish(current(), inputs, command)
+                                        : propose(node, command))
                 .thenRun(
                         () -> {
                             removedRecords =

@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 
 /**
  * Chooses the runs of old segments that are merged in a topic without compaction, or folded in a
- * tiered one. Pure.
+ * tiered one. Uploaded segments that stay local are both merged and folded. Pure.
  *
  * <p>Retention removes whole segments, and its rule may be set years later. A run therefore has at
  * most a quarter of the entries, bytes and time that follow it, which is the excess that any rule
@@ -69,6 +69,7 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
         long offsets;
         long bytes;
         int parts;
+        boolean hasObjects;
         long oldestMillis = Long.MAX_VALUE;
         long newestMillis;
 
@@ -77,6 +78,7 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
             offsets += segment.count().orElse(0);
             bytes += size.bytes();
             parts += segment.parts().size();
+            hasObjects |= segment.remote().isPresent();
             if (size.newestMillis() > 0) {
                 oldestMillis = Math.min(oldestMillis, size.oldestMillis());
                 newestMillis = Math.max(newestMillis, size.newestMillis());
@@ -128,10 +130,7 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
                         Optional.of(this),
                         nowMillis);
         List<List<SegmentMetadata>> runs =
-                allRunsOf(facts, topic.segments().size() - 1, Method.FOLD).stream()
-                        .map(run -> run.stream().dropWhile(SegmentMetadata::isSealedEmpty).toList())
-                        .filter(run -> run.size() > 1)
-                        .toList();
+                allRunsOf(facts, topic.segments().size() - 1, Method.FOLD);
         return savesEnough(runs) ? runs : List.of();
     }
 
@@ -165,13 +164,22 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
                             ? 1
                             : Math.max(1, lengthBefore(facts, end, newer, method));
             List<SegmentMetadata> run = all.subList(end - length, end);
-            if (length > 1 && !run.stream().allMatch(SegmentMetadata::isSealedEmpty)) {
-                runs.add(run);
+            List<SegmentMetadata> inputs =
+                    hasObjects(run)
+                            ? run.stream().dropWhile(SegmentMetadata::isSealedEmpty).toList()
+                            : run;
+            if (inputs.size() > 1 && !inputs.stream().allMatch(SegmentMetadata::isSealedEmpty)) {
+                runs.add(inputs);
             }
             run.forEach(segment -> newer.add(segment, facts.size(segment)));
             end -= length;
         }
         return runs;
+    }
+
+    /** Returns whether a run needs a manifest. */
+    static boolean hasObjects(List<SegmentMetadata> run) {
+        return run.stream().anyMatch(segment -> segment.remote().isPresent());
     }
 
     private int lengthBefore(Facts facts, int end, Total newer, Method method) {
@@ -185,12 +193,12 @@ public record OldSegments(int newestKept, int surplusMin, long smallAgeMillis, l
             run.add(segment, size);
             boolean isAffordable =
                     method == Method.FOLD
-                            ? run.parts <= FOLDED_PARTS_MAX && run.bytes <= FOLDED_BYTES_MAX
+                            ? run.bytes <= FOLDED_BYTES_MAX
                             : !outweighs
-                                    && run.parts <= PARTS_MAX
                                     && run.bytes <= bytesMax
                                     && isOld(facts, segment, all.size() - end + length);
             if (!isAffordable
+                    || run.parts > (run.hasObjects ? FOLDED_PARTS_MAX : PARTS_MAX)
                     || MergePlan.crossesRestore(segment, all.get(end - 1))
                     || !isMergeable(facts, segment)
                     || !fits(facts, run, newer)) {

@@ -150,7 +150,7 @@ public record RetentionPlan(
                         || TopicSettings.isCompressionEnabled(topic.settings()));
     }
 
-    private static boolean isUploaded(ClusterMetadata view, TopicMetadata topic) {
+    static boolean isUploaded(ClusterMetadata view, TopicMetadata topic) {
         return topic.isTiered() && view.tiering().isPresent();
     }
 

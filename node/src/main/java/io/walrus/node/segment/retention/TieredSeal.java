@@ -2,7 +2,9 @@ package io.walrus.node.segment.retention;
 
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentSize;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.node.storage.write.SegmentLimits;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -62,6 +64,24 @@ final class TieredSeal {
                         .filter(limit -> limit >= 0)
                         .reduce(AGE_MILLIS_MAX, Math::min);
         return isLarge ? floor : Math.max(floor, wanted);
+    }
+
+    /**
+     * Returns whether a partition has so many segments that it is sealed later than it should be.
+     */
+    static boolean isDelayed(TopicMetadata topic, RetentionRule rule) {
+        if (!SegmentLimits.areSuspended(topic)) {
+            return false;
+        }
+        Map<String, String> settings = topic.settings();
+        int sealed = topic.lastSegment().number() - topic.firstSegment().number();
+        long usual =
+                Math.min(
+                        TopicSettings.number(
+                                settings, TopicSettings.SEGMENT_MILLIS, Long.MAX_VALUE),
+                        ageMillis(settings, rule, SegmentSize.EMPTY, sealed, false));
+        return ageMillis(settings, rule, SegmentSize.EMPTY, sealed, SegmentLimits.hasBacklog(topic))
+                > usual;
     }
 
     /** Returns whether an append can shorten the age although the topic has no rule. */

@@ -1,8 +1,11 @@
 package io.walrus.node.segment.tiering;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CompactionCommand.PublishCompacted;
 import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.FoldCommand.Fold;
+import io.walrus.metadata.MergeUploaded;
+import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
@@ -11,6 +14,7 @@ import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.compaction.OldSegments;
+import io.walrus.node.segment.compaction.UploadedSegments;
 import io.walrus.node.segment.retention.FutureDates;
 import io.walrus.node.storage.SetAsideCopies;
 import io.walrus.node.storage.format.StoredSegment;
@@ -27,20 +31,22 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /**
  * Folds runs of offloaded segments into one with a {@link Manifest}, so that the metadata does not
- * grow with the history. One live node does this for each partition.
+ * grow with the history. One live node does this for each partition. Segments that stay local are
+ * folded when the cleaner merges their replicas.
  *
  * <p>A folded segment that is marked as missing is unfolded again. Readers wait for that, so every
- * node tries it.
+ * node tries it. One that still has replicas is uploaded again instead.
  *
  * <p>Any thread may call; nothing blocks. Only the turns use the state of the partitions.
  */
-final class Folder extends JobRunner {
+final class Folder extends JobRunner implements UploadedSegments {
 
     private static final CompletionStage<Void> DONE = CompletableFuture.completedStage(null);
 
@@ -88,8 +94,13 @@ final class Folder extends JobRunner {
 
     private boolean mayHaveWork(TopicMetadata topic) {
         return (topic.isTiered() && old.mayBeDueIn(topic))
-                || (topic.compaction().isPresent()
-                        && !withCopy(topic.segments(), RemoteCopy::awaitsUnfolding).isEmpty());
+                || (topic.compaction().isPresent() && !awaitingUnfolding(topic).isEmpty());
+    }
+
+    private static List<SegmentMetadata> awaitingUnfolding(TopicMetadata topic) {
+        return withCopy(topic.segments(), RemoteCopy::awaitsUnfolding).stream()
+                .filter(SegmentMetadata::isOffloaded)
+                .toList();
     }
 
     /** Segments age, pauses end and nodes go down without any change of the metadata. */
@@ -121,7 +132,7 @@ final class Folder extends JobRunner {
     }
 
     private CompletionStage<Void> foldOrUnfold(TopicMetadata topic, Map<Long, Long> seenMillis) {
-        List<SegmentMetadata> marked = withCopy(topic.segments(), RemoteCopy::awaitsUnfolding);
+        List<SegmentMetadata> marked = awaitingUnfolding(topic);
         if (!marked.isEmpty()) {
             return unfold(topic, marked.get(0));
         }
@@ -154,17 +165,39 @@ final class Folder extends JobRunner {
                 view.retentionOf(topic),
                 futureDates.corrected(topic, sizes),
                 segment ->
-                        isFoldable(topic, segment)
+                        Fold.accepts(topic, segment)
+                                && fitsManifest(topic, segment)
                                 && !awaitsReaders(segment, seenMillis)
                                 && (segment.generation() > 0 || segment.number() < firstLacking),
                 clock.earliestMillis());
     }
 
-    private static boolean isFoldable(TopicMetadata topic, SegmentMetadata segment) {
-        return Fold.accepts(topic, segment)
-                && (segment.isSealedEmpty()
-                        ? !SetAsideCopies.isCountedAsEmpty(segment)
-                        : Fold.copyOf(topic, segment).aborted().size() <= Manifest.ABORTED_MAX);
+    private static boolean fitsManifest(TopicMetadata topic, SegmentMetadata segment) {
+        return segment.isSealedEmpty()
+                ? !SetAsideCopies.isCountedAsEmpty(segment)
+                : Fold.copyOf(topic, segment).aborted().size() <= Manifest.ABORTED_MAX;
+    }
+
+    /** A rewrite would be wasted if the manifest cannot be written, or an offload follows soon. */
+    @Override
+    public Predicate<SegmentMetadata> mergeableIn(TopicMetadata topic) {
+        if (!uploads.mayWrite(node.view()) || node.store().remote().problem().isPresent()) {
+            return segment -> false;
+        }
+        int first = LocalRetention.firstStaying(topic, node.store().clock().earliestMillis());
+        return segment ->
+                segment.number() >= first
+                        && MergeUploaded.accepts(topic, segment)
+                        && fitsManifest(topic, segment);
+    }
+
+    @Override
+    public CompletionStage<Void> publish(
+            TopicMetadata topic, List<SegmentMetadata> run, PublishCompacted merge) {
+        return manifestsOf(topic, run)
+                .thenCompose(
+                        folded ->
+                                upload(topic, run, folded, fold -> new MergeUploaded(merge, fold)));
     }
 
     /** Folding before a reader has marked the bad piece would only lead to the next unfolding. */
@@ -185,13 +218,24 @@ final class Folder extends JobRunner {
         if (!mayFold(topic, run)) {
             return DONE;
         }
+        return manifestsOf(topic, run)
+                .thenCompose(
+                        folded ->
+                                mayFold(topic, run)
+                                        ? upload(topic, run, folded, fold -> fold)
+                                        : DONE);
+    }
+
+    /** Returns the manifests of the segments that are already folded, by number. */
+    private CompletionStage<Map<Integer, Manifest>> manifestsOf(
+            TopicMetadata topic, List<SegmentMetadata> run) {
         var manifests = new HashMap<Integer, Manifest>();
         return Stages.inOrder(
                         withCopy(run, RemoteCopy::isManifest),
                         input ->
                                 manifestOf(topic, input)
                                         .thenAccept(one -> manifests.put(input.number(), one)))
-                .thenCompose(read -> mayFold(topic, run) ? publish(topic, run, manifests) : DONE);
+                .thenApply(read -> manifests);
     }
 
     /** Spares the store a manifest that would be refused, and lets a backup finish. */
@@ -210,18 +254,22 @@ final class Folder extends JobRunner {
     }
 
     /** A manifest can have a mebibyte of JSON, so the store's threads encode it. */
-    private CompletionStage<Void> publish(
-            TopicMetadata topic, List<SegmentMetadata> run, Map<Integer, Manifest> folded) {
+    private CompletionStage<Void> upload(
+            TopicMetadata topic,
+            List<SegmentMetadata> run,
+            Map<Integer, Manifest> folded,
+            Function<Fold, MetadataCommand> publication) {
         StoredSegment first = StoredSegment.of(topic, run.get(0).number());
         int last = run.get(run.size() - 1).lastNumber();
+        Function<byte[], CompletionStage<Boolean>> put =
+                bytes ->
+                        uploads.put(
+                                first,
+                                last,
+                                bytes,
+                                key -> publication.apply(Fold.of(topic, run, key, bytes.length)));
         return node.call(unused -> Manifest.of(topic, run, folded).encode())
-                .thenCompose(
-                        bytes ->
-                                uploads.put(
-                                        first,
-                                        last,
-                                        bytes,
-                                        key -> Fold.of(topic, run, key, bytes.length)))
+                .thenCompose(put)
                 .thenAccept(
                         isPublished -> {
                             if (!isPublished) {

@@ -104,10 +104,8 @@ final class LocalRetention extends JobRunner {
     }
 
     private Plan planFor(TopicMetadata topic) {
-        long millisMax =
-                TopicSettings.number(topic.settings(), TopicSettings.LOCAL_RETENTION_MILLIS, -2);
-        long bytesMax =
-                TopicSettings.number(topic.settings(), TopicSettings.LOCAL_RETENTION_BYTES, -2);
+        long millisMax = limitOf(topic, TopicSettings.LOCAL_RETENTION_MILLIS);
+        long bytesMax = limitOf(topic, TopicSettings.LOCAL_RETENTION_BYTES);
         if (!topic.isTiered() || (millisMax < 0 && bytesMax < 0)) {
             return Plan.waiting(NEVER);
         }
@@ -130,6 +128,28 @@ final class LocalRetention extends JobRunner {
                                         >= bytesMax);
         long waitMillis = exceedsBytes ? 0 : millisUntilAge(topic, local.get(0), millisMax);
         return waitMillis == 0 ? new Plan(Optional.of(local.get(0)), 0) : Plan.waiting(waitMillis);
+    }
+
+    /** Returns the number of the oldest segment that is within half of each local limit. */
+    static int firstStaying(TopicMetadata topic, long nowMillis) {
+        long millisMax = limitOf(topic, TopicSettings.LOCAL_RETENTION_MILLIS);
+        long bytesMax = limitOf(topic, TopicSettings.LOCAL_RETENTION_BYTES);
+        long bytes = 0;
+        for (int at = topic.segments().size() - 1; at >= 0; at--) {
+            SegmentMetadata row = topic.segments().get(at);
+            SegmentSize size = row.size().orElse(SegmentSize.EMPTY);
+            bytes += size.bytes();
+            boolean isOld =
+                    size.newestMillis() > 0 && nowMillis - size.newestMillis() > millisMax / 2;
+            if ((millisMax >= 0 && isOld) || (bytesMax >= 0 && bytes > bytesMax / 2)) {
+                return row.lastNumber() + 1;
+            }
+        }
+        return topic.firstSegment().number();
+    }
+
+    private static long limitOf(TopicMetadata topic, String name) {
+        return TopicSettings.number(topic.settings(), name, -2);
     }
 
     private static Optional<Plan> planForUnheld(ClusterMetadata view, TopicMetadata topic) {
@@ -223,31 +243,28 @@ final class LocalRetention extends JobRunner {
      * that case only its end is read, so that the retries are cheap.
      */
     private CompletionStage<Boolean> isIntact(SegmentMetadata row) {
-        RemoteCopy copy = row.remote().orElseThrow();
-        long count = row.count().orElseThrow();
+
         return witnesses
-                .isSeenByMajority(copy)
-                .thenCompose(
-                        isSeen ->
-                                isSeen ? isIntact(copy, count, true) : refuseIfIntact(copy, count));
+                .isSeenByMajority(row.remote().orElseThrow())
+                .thenCompose(isSeen -> isSeen ? isIntact(row, true) : refuseIfIntact(row));
     }
 
     /** A single mismatch may be a fault of the network, so it is confirmed. */
-    private CompletionStage<Boolean> isIntact(RemoteCopy copy, long count, boolean readsAll) {
+    private CompletionStage<Boolean> isIntact(SegmentMetadata row, boolean readsAll) {
         return transfers
-                .isIntact(copy, count, readsAll)
+                .isIntact(row, readsAll)
                 .thenCompose(
                         isIntact ->
                                 isIntact
                                         ? CompletableFuture.completedStage(true)
-                                        : transfers.isIntact(copy, count, true));
+                                        : transfers.isIntact(row, true));
     }
 
-    private CompletionStage<Boolean> refuseIfIntact(RemoteCopy copy, long count) {
+    private CompletionStage<Boolean> refuseIfIntact(SegmentMetadata row) {
         String why =
                 "a majority of the nodes must be able to read %s; check that they are up, and that all reach the same bucket or mount the same directory"
-                        .formatted(copy.key());
-        return isIntact(copy, count, false)
+                        .formatted(row.remote().orElseThrow().key());
+        return isIntact(row, false)
                 .thenCompose(
                         isIntact ->
                                 isIntact

@@ -129,6 +129,17 @@ final class MissingObjects extends JobRunner {
     /** Returns how many offsets must be trimmed before another check is worthwhile. */
     private CompletionStage<Long> check(SegmentId id, SegmentMetadata row) {
         RemoteCopy copy = row.remote().orElseThrow();
+        if (copy.isManifest() && !row.isOffloaded()) {
+            // It is not unfolded, so it stays marked until all its objects are back or replaced.
+            return transfers
+                    .isIntact(row, true)
+                    .thenCompose(
+                            isIntact ->
+                                    isIntact
+                                            ? unmark(id, copy)
+                                            : CompletableFuture.<Void>completedStage(null))
+                    .thenApply(done -> ObjectSalvage.UNREADABLE);
+        }
         if (copy.isManifest()) {
             return ManifestSearch.readOrRebuild(node, row)
                     .thenCompose(found -> record(id, copy, found.isPresent()))
@@ -186,14 +197,17 @@ final class MissingObjects extends JobRunner {
         if (!isIntact && copy.awaitsUnfolding()) {
             return node.apply(new TieringCommand.MarkManifestLost(id, copy.key()));
         }
-        if (isIntact && !copy.awaitsUnfolding()) {
-            LOG.log(
-                    System.Logger.Level.INFO,
-                    "The object {0} of {1} is readable again",
-                    copy.key(),
-                    id.topic());
-            return node.apply(new TieringCommand.MarkCopy(id, copy.key(), false));
-        }
-        return CompletableFuture.completedStage(null);
+        return isIntact && !copy.awaitsUnfolding()
+                ? unmark(id, copy)
+                : CompletableFuture.completedStage(null);
+    }
+
+    private CompletionStage<Void> unmark(SegmentId id, RemoteCopy copy) {
+        LOG.log(
+                System.Logger.Level.INFO,
+                "The object {0} of {1} is readable again",
+                copy.key(),
+                id.topic());
+        return node.apply(new TieringCommand.MarkCopy(id, copy.key(), false));
     }
 }

@@ -44,7 +44,7 @@ final class ObjectAudit {
     /** Takes one step at the target, and returns the pass after it. Fails during an outage. */
     CompletionStage<ObjectPass> step(ObjectPass pass, Target target) {
         RemoteCopy copy = target.copy();
-        if (copy.awaitsUnfolding()) {
+        if (copy.awaitsUnfolding() && target.row().isOffloaded()) {
             throw Reason.CHANGED.refusal("it has a bad object, and is waiting to be unfolded");
         }
         if (copy.isMissing()) {
@@ -122,7 +122,11 @@ final class ObjectAudit {
             return CompletableFuture.completedStage(
                     after(pass.checked(readBytes, Optional.empty()), target));
         }
-        boolean isPiece = target.copy().isManifest();
+        boolean isPiece = target.copy().isManifest() && target.row().isOffloaded();
+        if (!isPiece) {
+            // This skips the other pieces, since a local segment is uploaded again as a whole.
+            manifestKey = "";
+        }
         return mark(target)
                 .thenApply(marked -> isPiece ? pass : afterDamage(pass, target, readBytes));
     }

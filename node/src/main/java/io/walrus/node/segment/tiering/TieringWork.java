@@ -3,6 +3,7 @@ package io.walrus.node.segment.tiering;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.segment.compaction.OldSegments;
+import io.walrus.node.segment.compaction.UploadedSegments;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.MaintainedPart;
@@ -18,6 +19,7 @@ public final class TieringWork implements MaintainedPart {
     private final Transfers transfers;
     private final Uploads uploads;
     private final CatalogWriter catalogs;
+    private final Folder folder;
     private final List<JobRunner> jobs;
 
     /** The cluster's name in the store at the latest change, or empty before it had a store. */
@@ -34,6 +36,7 @@ public final class TieringWork implements MaintainedPart {
         this.transfers = new Transfers(node);
         this.uploads = new Uploads(node.forJob());
         this.catalogs = new CatalogWriter(node.forJob());
+        this.folder = new Folder(node.forJob(), uploads, old, pausedMillis);
         this.jobs =
                 List.of(
                         uploads,
@@ -45,7 +48,11 @@ public final class TieringWork implements MaintainedPart {
                         new GarbageDeletion(node.forJob()),
                         catalogs,
                         new CatalogRemoval(node.forJob()),
-                        new Folder(node.forJob(), uploads, old, pausedMillis));
+                        folder);
+    }
+
+    public UploadedSegments uploadedSegments() {
+        return folder;
     }
 
     public Uploads uploads() {

@@ -18,6 +18,7 @@ import io.walrus.node.storage.packed.ObjectEncoder;
 import io.walrus.node.storage.packed.ObjectSalvage;
 import io.walrus.node.storage.packed.ObjectSalvage.Findings;
 import io.walrus.node.storage.producer.SegmentSummary;
+import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.Pace;
 import io.walrus.node.task.Stages;
@@ -28,6 +29,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -89,6 +91,31 @@ final class Transfers {
     CompletionStage<Boolean> isIntact(RemoteCopy copy, long count, boolean readsAll) {
         var check = new ObjectCheck(copy, count, readsAll);
         return Stages.repeat(() -> checkRange(copy.key(), check)).thenApply(done -> check.finish());
+    }
+
+    /** Likewise, for the object of a segment, or its manifest and all pieces. */
+    CompletionStage<Boolean> isIntact(SegmentMetadata row, boolean readsAll) {
+        RemoteCopy copy = row.remote().orElseThrow();
+        if (!copy.isManifest()) {
+            return isIntact(copy, row.count().orElseThrow(), readsAll);
+        }
+        return node.manifestOf(row)
+                .thenCompose(
+                        found ->
+                                found.isPresent()
+                                        ? hasIntactPieces(found.get(), readsAll)
+                                        : CompletableFuture.completedStage(false));
+    }
+
+    private CompletionStage<Boolean> hasIntactPieces(Manifest manifest, boolean readsAll) {
+        var areIntact = new AtomicBoolean(true);
+        Function<Manifest.Piece, CompletionStage<Void>> check =
+                piece ->
+                        areIntact.get()
+                                ? isIntact(piece.copy(), piece.size().entries(), readsAll)
+                                        .thenAccept(areIntact::set)
+                                : CompletableFuture.completedStage(null);
+        return Stages.inOrder(manifest.pieces(), check).thenApply(done -> areIntact.get());
     }
 
     /**

@@ -66,7 +66,8 @@ public record WitnessLinks(
                         .toList();
         var needed = new AtomicInteger((others.size() + 1) / 2);
         var result = new CompletableFuture<Boolean>();
-        var question = new Command.HasObject(copy.key(), copy.bytes());
+        long bytes = copy.isManifest() ? copy.tailBytes() : copy.bytes();
+        var question = new Command.HasObject(copy.key(), bytes);
         Stages.onComplete(
                 Stages.each(
                         others,

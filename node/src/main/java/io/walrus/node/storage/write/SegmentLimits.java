@@ -1,6 +1,7 @@
 package io.walrus.node.storage.write;
 
 import io.walrus.metadata.CompactionState;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
@@ -40,6 +41,10 @@ public record SegmentLimits(long bytesMax, long ageMillisMax) {
         return hasTooMany(topic, 0) ? NONE : setOn(topic);
     }
 
+    public static boolean areSuspended(TopicMetadata topic) {
+        return hasTooMany(topic, 0);
+    }
+
     /** Returns whether a topic has just reached the number of segments that suspends its limits. */
     public static boolean areSuspendedFrom(TopicMetadata topic) {
         return hasTooMany(topic, 0) && !hasTooMany(topic, 1) && !setOn(topic).equals(NONE);
@@ -62,8 +67,10 @@ public record SegmentLimits(long bytesMax, long ageMillisMax) {
                 || (retained >= RETAINED_MAX + excess && !topic.wasCompacted());
     }
 
+    /** Attached segments are never merged, but their number does not grow either. */
     private static boolean isWaiting(TopicMetadata topic, SegmentMetadata segment) {
         return !segment.isMergeOnly()
+                && segment.remote().filter(RemoteCopy::isAttached).isEmpty()
                 && segment.size().map(SegmentSize::bytes).orElse(0L) <= SMALL_BYTES_MAX
                 && segment.baseOffset().orElse(Long.MAX_VALUE)
                         >= topic.compaction().map(CompactionState::cleanedOffset).orElse(0L);

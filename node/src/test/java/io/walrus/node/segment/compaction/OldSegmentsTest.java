@@ -6,11 +6,13 @@ import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.ReadRule;
+import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.write.SegmentLimits;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,6 +23,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 final class OldSegmentsTest {
+    private static final RemoteCopy OBJECT = RemoteCopy.of("o/1", 1, 1, 1, 1);
     private static final long HOUR = 3_600_000;
     private static final int ENTRIES = 1_000;
 
@@ -30,6 +33,7 @@ final class OldSegmentsTest {
     private int hours;
     private int restored;
     private boolean folds;
+    private Optional<RemoteCopy> object = Optional.empty();
     private long rewrittenEntries;
 
     @Test
@@ -104,6 +108,7 @@ final class OldSegmentsTest {
     @Test
     void foldingIgnoresAgeButKeepsTheBoundaries() {
         folds = true;
+        object = Optional.of(OBJECT);
         restored = 10;
         age(5 * 24, 32 << 20);
         assertThat(sealed.size()).isLessThan(70);
@@ -118,11 +123,35 @@ final class OldSegmentsTest {
     @Test
     void foldedSegmentsStopAtASizeThatCanBeRestored() {
         folds = true;
+        object = Optional.of(OBJECT);
 
         age(1_000, 1 << 30);
 
         assertThat(sealed.stream().mapToInt(one -> one.parts().size()).max().orElseThrow())
                 .isBetween(9, 16);
+    }
+
+    @Test
+    void yearsOfUploadedSegmentsThatStayLocalNeedFewRowsAndFitTheirManifests() {
+        object = Optional.of(OBJECT);
+
+        age(3 * 365 * 24, 1_000);
+
+        assertThat(sealed)
+                .hasSizeLessThan(SegmentLimits.SEGMENTS_MAX / 2)
+                .allMatch(one -> one.parts().size() <= OldSegments.FOLDED_PARTS_MAX);
+    }
+
+    @Test
+    void attachedSegmentsDoNotCountAsWaitingForAMerge() {
+        for (RemoteCopy copy : List.of(OBJECT.at("/other"), OBJECT)) {
+            object = Optional.of(copy);
+            for (int i = 0; i < SegmentLimits.SEGMENTS_MAX; i++) {
+                sealed.add(segment(++hours, OptionalLong.of(ENTRIES)));
+            }
+            assertThat(SegmentLimits.hasBacklog(plan().facts().topic()))
+                    .isEqualTo(!copy.isAttached());
+        }
     }
 
     /** Seals a segment each hour, and carries out the plan once a day. */
@@ -195,6 +224,12 @@ final class OldSegmentsTest {
                 "s1",
                 number <= restored ? 0 : 1,
                 List.of(1),
-                count);
+                count,
+                List.of(),
+                Optional.empty(),
+                false,
+                Loss.NONE,
+                Optional.empty(),
+                object.filter(copy -> count.isPresent()));
     }
 }
