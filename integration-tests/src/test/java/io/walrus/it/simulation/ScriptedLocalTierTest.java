@@ -10,6 +10,7 @@ import io.walrus.node.observe.health.HealthReason;
 import io.walrus.node.storage.write.SegmentLimits;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
+import io.walrus.protocol.HealthCode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Map;
@@ -177,6 +178,27 @@ final class ScriptedLocalTierTest {
 
                     tiered.awaitOffloaded();
                     tiered.assertEveryNodeReadsAll();
+                });
+    }
+
+    @Test
+    void manifestThatCannotBeWrittenIsReportedAndRetried() {
+        TieredScript.run(
+                time,
+                tiered -> {
+                    tier(tiered, FeatureLevel.RESILIENCE);
+                    tiered.fill(14);
+                    tiered.checks.awaitUploads();
+                    tiered.store.set(SimulatedStore.Condition.FAILING_UPLOADS);
+                    tiered.await("a failed manifest", () -> tiered.store.failedUploads > 0);
+                    time.runFor(1_000);
+                    assertThat(tiered.cluster.serving().get(0).health().verdict())
+                            .matches(verdict -> verdict.has(HealthCode.OBJECT_STORE_UNUSABLE));
+
+                    tiered.store.set(SimulatedStore.Condition.UP);
+
+                    tiered.awaitManifest();
+                    NodeHealthCheck.awaitHealthy(tiered.cluster);
                 });
     }
 

@@ -30,6 +30,9 @@ final class TieredTopics {
     private final SimulatedStore store;
     private final String history;
 
+    /** Some runs keep the replicas, so that uploaded segments are merged. */
+    private final Map<String, String> settings;
+
     /**
      * @param history a topic without holes or retention
      */
@@ -40,6 +43,7 @@ final class TieredTopics {
         this.checks = cluster.tiering.orElseThrow();
         this.store = checks.store;
         this.history = history.topic;
+        this.settings = time.chance(0.3) ? Map.of(TopicSettings.REMOTE_STORAGE, "true") : SETTINGS;
         clients.await(tierNewTopics());
         // Only a topic that already has some history is folded early in the run.
         for (int left = time.chance(0.5) ? 8 : 0; left > 0; left--) {
@@ -80,7 +84,7 @@ final class TieredTopics {
                                                                 topic.id(),
                                                                 0,
                                                                 new ConfigCommand(
-                                                                        topic.name(), SETTINGS))))
+                                                                        topic.name(), settings))))
                         .toList());
     }
 

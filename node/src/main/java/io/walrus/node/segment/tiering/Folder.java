@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -54,6 +55,9 @@ final class Folder extends JobRunner implements UploadedSegments {
     private static final int UNFOLDED_AGE_FACTOR = 60;
 
     private static final long POLL_MILLIS_MIN = 1_000;
+
+    /** The cleaner retries a failed merge within this time, unless that is no longer due. */
+    private static final long MERGE_RETRY_MILLIS = 60_000;
 
     private final TieringNode node;
     private final Uploads uploads;
@@ -193,6 +197,21 @@ final class Folder extends JobRunner implements UploadedSegments {
 
     @Override
     public CompletionStage<Void> publish(
+            TopicMetadata topic, List<SegmentMetadata> run, PublishCompacted merge) {
+        long endMillis = node.monotonicMillis() + MERGE_RETRY_MILLIS;
+        BooleanSupplier isWanted =
+                () ->
+                        uploads.pause().isFailing()
+                                && node.monotonicMillis() < endMillis
+                                && mayFold(topic, run);
+        return outcomes.attempt(
+                topic.name() + " during a merge",
+                topic.name(),
+                isWanted,
+                () -> foldWith(topic, run, merge));
+    }
+
+    private CompletionStage<Void> foldWith(
             TopicMetadata topic, List<SegmentMetadata> run, PublishCompacted merge) {
         return manifestsOf(topic, run)
                 .thenCompose(
