@@ -202,6 +202,11 @@ public final class PeerCalls {
         return new PeerCall<>(new GroupCommand.Delete(topic, group), ReplyCodecs.DONE);
     }
 
+    /** This call is never forwarded. Health reports it as a GROUP. */
+    public static PeerCall<Void> markGroup(String topic, String group) {
+        return new PeerCall<>(new GroupCommand.State(topic, group), ReplyCodecs.DONE);
+    }
+
     public static PeerCall<List<Buffer>> take(
             WorkQueue queue, TakeOptions options, int waitMillis) {
         var take =

@@ -16,7 +16,6 @@ import io.walrus.node.operation.plane.WorkQueue;
 import io.walrus.node.operation.plane.WorkQueues;
 import io.walrus.node.routing.Call;
 import io.walrus.node.routing.PeerCall;
-import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.routing.ReplySize;
 import io.walrus.node.routing.Route;
 import io.walrus.node.routing.Router;
@@ -25,7 +24,6 @@ import io.walrus.node.routing.wait.Watches;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Requester;
 import io.walrus.node.task.Stages;
-import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
 import java.util.List;
 import java.util.Optional;
@@ -84,12 +82,10 @@ public final class RoutedQueues implements WorkQueues {
                 (topic, call) -> routed.configure(topic, group, call, stepOf(topic, set)));
     }
 
-    /** The call is never forwarded. Health reports it as a GROUP. */
     @Override
     public CompletionStage<Void> markAsKafka(StoredTopic partition, String group, String user) {
         return call(
-                new PeerCall<>(new GroupCommand.State(partition.name(), group), ReplyCodecs.DONE)
-                        .pinned(partition, 0),
+                PeerCalls.markGroup(partition.name(), group).pinned(partition, 0),
                 Requester.chargedTo(user),
                 (topic, call) -> routed.markAsKafka(topic, group, call));
     }

@@ -66,9 +66,7 @@ final class TieredSeal {
         return isLarge ? floor : Math.max(floor, wanted);
     }
 
-    /**
-     * Returns whether a partition has so many segments that it is sealed later than it should be.
-     */
+    /** Returns whether the number of a partition's segments delays its seals. */
     static boolean isDelayed(TopicMetadata topic, RetentionRule rule) {
         if (!SegmentLimits.areSuspended(topic)) {
             return false;
