@@ -70,7 +70,10 @@ public record UpgradeStatus(
                             FeatureLevel.OWNERSHIP,
                             "users' shares of the limits, repairing damaged merged segments, restoring large batches at their original size, protecting the object store from copies of the cluster, and attaching topics from an object store",
                             "0.5.0"),
-                    new Level(FeatureLevel.RESILIENCE, "safeguards for attached topics", "0.6.0"));
+                    new Level(
+                            FeatureLevel.RESILIENCE,
+                            "counting uploads as pending until they can be attached, attaching safely from the cluster's own object store, merging uploaded segments that stay local, and recording which work queues are native",
+                            "0.6.0"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {
         var supported = new TreeMap<Integer, Integer>();
