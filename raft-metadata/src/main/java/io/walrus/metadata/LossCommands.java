@@ -53,6 +53,10 @@ final class LossCommands {
         if (!segment.holders(state).isEmpty()) {
             return SegmentCommands.replaced(topic, segment.withLoss(Loss.TAIL));
         }
+        if (segment.remote().filter(RemoteCopy::awaitsUnfolding).isPresent()) {
+            // Only the replicas are given up, since readers must not skip the intact pieces.
+            return SegmentCommands.replaced(topic, segment.withoutReplicas());
+        }
         long count = segment.count().orElse(0);
         // Nobody follows an internal topic with GET or READ.
         Loss loss = isSkipped || topic.isInternal() ? Loss.SKIPPED : Loss.GIVEN_UP;

@@ -61,6 +61,18 @@ final class MergeUploadedTest {
     }
 
     @Test
+    void acceptingTheLossOfAllReplicasAndOnePieceSparesTheOtherPieces() {
+        state.apply(merge("o/m", 14));
+        state.apply(new TieringCommand.MarkCopy(FIRST, "o/m", true), state.join(1, "new"));
+        assertThat(state.row(FIRST).isOffloaded()).as("the old store may still return").isFalse();
+
+        state.apply(new GiveUpSegment(FIRST, state.topic("a").id(), true));
+
+        assertThat(state.row(FIRST).isGivenUp()).isFalse();
+        assertThat(state.row(FIRST).awaitsDivision(state.view)).isTrue();
+    }
+
+    @Test
     void localSegmentGetsNoManifestBeforeTheUpgrade() {
         assertThat(state.view.apply(state.begin(FIRST, "o/m")).outcome().isApplied()).isFalse();
     }

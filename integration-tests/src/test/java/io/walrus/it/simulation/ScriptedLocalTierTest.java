@@ -11,6 +11,7 @@ import io.walrus.node.storage.write.SegmentLimits;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.HealthCode;
+import io.walrus.protocol.RecordCommand;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Map;
@@ -178,6 +179,26 @@ final class ScriptedLocalTierTest {
 
                     tiered.awaitOffloaded();
                     tiered.assertEveryNodeReadsAll();
+                });
+    }
+
+    @Test
+    void runIsMergedAfterATrimInsideAnAbortedTransaction() {
+        TieredScript.run(
+                time,
+                tiered -> {
+                    tier(tiered, FeatureLevel.RESILIENCE);
+                    var producer = new ScriptedProducer(tiered.script, "shop");
+                    producer.append(Script.TOPIC, "trimmed");
+                    tiered.fill(1);
+                    producer.append(Script.TOPIC, "aborted");
+                    producer.end(false);
+                    tiered.fill(30);
+                    tiered.script.clients.insist(new RecordCommand.Trim(Script.TOPIC, 2));
+
+                    merge(tiered);
+
+                    assertThat(tiered.script.segment(1).lastNumber()).isGreaterThan(1);
                 });
     }
 
