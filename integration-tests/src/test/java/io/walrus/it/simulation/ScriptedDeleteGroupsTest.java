@@ -12,6 +12,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.RecordCommand;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
@@ -62,6 +63,26 @@ final class ScriptedDeleteGroupsTest {
                     script.clients.insist(creationIn(TOPIC));
                     use(script, group);
 
+                    assertThat(group.delete()).isEqualTo(Errors.GROUP_ID_NOT_FOUND);
+                    assertThat(partitionsWithQueue(script)).containsExactly(TOPIC);
+                });
+    }
+
+    @Test
+    void queueThatIsCreatedWhileAShareConsumerWaitsForTheLeaderStaysNative() {
+        run(
+                FeatureLevel.RESILIENCE,
+                (script, group) -> {
+                    script.append(List.of("order"));
+                    assertThat(group.delete()).isEqualTo(Errors.GROUP_ID_NOT_FOUND);
+                    Machine leader = script.cluster.leaderOf(TOPIC);
+                    var client = script.clients.connect(script.cluster.machine(leader.id % 3 + 1));
+                    leader.cutPower();
+                    time.afterMillis(800, () -> client.send(creationIn(TOPIC)));
+
+                    use(script, group);
+
+                    leader.start();
                     assertThat(group.delete()).isEqualTo(Errors.GROUP_ID_NOT_FOUND);
                     assertThat(partitionsWithQueue(script)).containsExactly(TOPIC);
                 });

@@ -231,8 +231,24 @@ final class ShareQueues {
                         });
         var chosen = new GroupSettings(deliveriesMax, letters);
         return start.get()
-                .thenCompose(place -> mark(partition).thenApply(marked -> place))
+                .thenCompose(place -> markIfStillMissing(partition).thenApply(marked -> place))
                 .thenCompose(place -> configure(partition, chosen, place));
+    }
+
+    /** Finding the start can take seconds, in which a native client may create the queue. */
+    private CompletionStage<Void> markIfStillMissing(TopicMetadata partition) {
+        return report(partition)
+                .thenCompose(
+                        found -> {
+                            if (found.isPresent()
+                                    && GroupOrigin.of(services.metadata().view(), partition, group)
+                                            != GroupOrigin.KAFKA) {
+                                throw Errors.COORDINATOR_LOAD_IN_PROGRESS.exception(
+                                        "group %s of %s was created during the request; try again"
+                                                .formatted(group, partition.name()));
+                            }
+                            return mark(partition);
+                        });
     }
 
     /** Makes a partition's queue continue at an offset, and creates it there if it is missing. */
