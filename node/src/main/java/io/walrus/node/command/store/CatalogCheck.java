@@ -11,17 +11,16 @@ import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.CatalogKey.Found;
 import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.ObjectKey;
+import io.walrus.node.storage.remote.ObjectListings;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.node.storage.remote.PartitionCatalog.Row;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.stream.Collectors;
 
 /**
  * Compares one partition's catalog with the objects that exist, because a location may be an
@@ -38,7 +37,7 @@ final class CatalogCheck {
     private final ObjectStore store;
     private final CatalogKey key;
     private final PartitionCatalog catalog;
-    private final Map<String, Map<String, Long>> sizesByPrefix = new HashMap<>();
+    private final ObjectListings listings;
 
     /** Why each of the other locations that the catalog names could not be read. */
     private final Map<String, String> unreadable = new TreeMap<>();
@@ -53,6 +52,7 @@ final class CatalogCheck {
         this.failures = failures;
         this.location = access.location();
         this.store = access.objects();
+        this.listings = new ObjectListings(store);
         this.key = found.key();
         this.catalog = found.catalog();
     }
@@ -133,17 +133,7 @@ final class CatalogCheck {
     }
 
     private Map<String, Long> sizesOf(String owner, long topicId) throws IOException {
-        String prefix = ObjectKey.prefixOfPartition(owner, topicId);
-        Map<String, Long> sizes = sizesByPrefix.get(prefix);
-        if (sizes == null) {
-            sizes =
-                    store.list(prefix).stream()
-                            .collect(
-                                    Collectors.toMap(
-                                            ObjectStore.Item::key, ObjectStore.Item::bytes));
-            sizesByPrefix.put(prefix, sizes);
-        }
-        return sizes;
+        return listings.sizesBelow(ObjectKey.prefixOfPartition(owner, topicId));
     }
 
     private List<String> warnings() throws IOException {

@@ -34,9 +34,6 @@ import java.util.stream.Collectors;
  * @param location the normalized location
  */
 public record StoreContents(String location, List<Cluster> clusters) {
-    /** A running cluster may replace a catalog between the listing and the read. */
-    private static final int ATTEMPTS_MAX = 3;
-
     /**
      * One owner of keys.
      *
@@ -214,15 +211,19 @@ public record StoreContents(String location, List<Cluster> clusters) {
             Read<Found, Checked> check,
             Set<String> unreadable)
             throws IOException {
-        List<CatalogKey> keys = listed;
-        for (int attempts = 0; attempts < ATTEMPTS_MAX && !keys.isEmpty(); attempts++) {
-            Optional<Found> found = CatalogKey.firstIntact(access.objects(), keys);
-            if (found.isPresent()) {
-                return Optional.of(check.from(found.get()));
-            }
-            keys = CatalogKey.list(access.objects(), keys.get(0).owner(), keys.get(0).topicId());
+        ObjectStore store = access.objects();
+        CatalogKey first = listed.get(0);
+        Optional<Found> found = CatalogKey.firstIntact(store, listed);
+        if (found.isEmpty()) {
+            found = CatalogKey.newestIntact(store, first.owner(), first.topicId());
         }
-        keys.stream().limit(1).forEach(key -> unreadable.add(key.toString()));
+        if (found.isPresent()) {
+            return Optional.of(check.from(found.get()));
+        }
+        // A partition that was deleted meanwhile has no catalog left to report.
+        CatalogKey.list(store, first.owner(), first.topicId()).stream()
+                .limit(1)
+                .forEach(key -> unreadable.add(key.toString()));
         return Optional.empty();
     }
 }

@@ -72,9 +72,7 @@ public final class ManifestSearch {
             throws IOException {
         RemoteCopy copy = row.remote().orElseThrow();
         Optional<ObjectKey> range = ObjectKey.parse(copy.key());
-        Optional<Manifest> stored =
-                objects.find(copy.key(), copy.tailBytes())
-                        .flatMap(bytes -> Manifest.decode(bytes, row));
+        Optional<Manifest> stored = Manifest.readFor(objects, row);
         return stored.isPresent() || range.isEmpty()
                 ? stored
                 : new ManifestSearch(objects, Optional.empty(), row, range.get()).run();
@@ -169,7 +167,7 @@ public final class ManifestSearch {
 
     /** The pieces of a segment that was unfolded are rows of the catalog. */
     private void readCatalog(String owner) throws IOException {
-        CatalogKey.firstIntact(objects, CatalogKey.list(objects, owner, range.topicId())).stream()
+        CatalogKey.newestIntact(objects, owner, range.topicId()).stream()
                 .flatMap(found -> found.catalog().rows().stream())
                 .filter(one -> one.copy().filter(copy -> !copy.isManifest()).isPresent())
                 .forEach(

@@ -8,6 +8,7 @@ import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.ClaimListing;
 import io.walrus.node.storage.remote.Manifest;
 import io.walrus.node.storage.remote.ObjectKey;
+import io.walrus.node.storage.remote.ObjectListings;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -16,8 +17,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -26,9 +25,6 @@ import java.util.stream.Stream;
  * outage.
  */
 final class ObjectSurvey {
-
-    /** A manifest's pieces lie below a few prefixes, and the next manifest may share them. */
-    private static final int LISTINGS_MAX = 8;
 
     /**
      * A segment that lacks an object.
@@ -46,7 +42,7 @@ final class ObjectSurvey {
 
     private final TieringNode node;
     private final ObjectStore objects;
-    private final Map<String, Set<String>> listings = new HashMap<>();
+    private final ObjectListings listings;
 
     /** By owner and partition id. */
     private final Map<String, Long> starts = new HashMap<>();
@@ -54,6 +50,7 @@ final class ObjectSurvey {
     ObjectSurvey(TieringNode node, ObjectStore objects) {
         this.node = node;
         this.objects = objects;
+        this.listings = new ObjectListings(objects);
     }
 
     /** Returns the offloaded segments that are neither trimmed nor given up. */
@@ -100,9 +97,7 @@ final class ObjectSurvey {
         if (!copy.isManifest()) {
             return exists(copy.key()) ? Presence.ALL : Presence.NONE;
         }
-        Optional<Manifest> manifest =
-                objects.find(copy.key(), copy.tailBytes())
-                        .flatMap(bytes -> Manifest.decode(bytes, row));
+        Optional<Manifest> manifest = Manifest.readFor(objects, row);
         if (manifest.isEmpty()) {
             return hasRemains(copy) ? Presence.SOME : Presence.NONE;
         }
@@ -117,36 +112,20 @@ final class ObjectSurvey {
 
     /** A listing can be incomplete, so only a read decides that an object is absent. */
     private boolean exists(String key) throws IOException {
-        return listing(key.substring(0, key.lastIndexOf('/') + 1)).contains(key)
-                || objects.find(key, 1).isPresent();
+        return listings.contains(key) || objects.find(key, 1).isPresent();
     }
 
     /** Returns whether the store has a piece of a manifest, or another manifest in its place. */
     private boolean hasRemains(RemoteCopy manifest) throws IOException {
         ObjectKey range = ObjectKey.parse(manifest.key()).orElseThrow();
         for (String prefix : ManifestSearch.prefixesAround(range, range.owner())) {
-            if (listing(prefix).stream()
+            if (listings.sizesBelow(prefix).keySet().stream()
                     .flatMap(key -> ObjectKey.parse(key).stream())
                     .anyMatch(range::overlaps)) {
                 return true;
             }
         }
         return false;
-    }
-
-    private Set<String> listing(String prefix) throws IOException {
-        Set<String> keys = listings.get(prefix);
-        if (keys == null) {
-            if (listings.size() == LISTINGS_MAX) {
-                listings.clear();
-            }
-            keys =
-                    objects.list(prefix).stream()
-                            .map(ObjectStore.Item::key)
-                            .collect(Collectors.toSet());
-            listings.put(prefix, keys);
-        }
-        return keys;
     }
 
     private boolean isExpired(SegmentMetadata row) throws IOException {
@@ -185,12 +164,7 @@ final class ObjectSurvey {
                 && one.partition() == other.partition();
     }
 
-    /** The owner may replace a catalog between its listing and its read, so this looks twice. */
     private Optional<PartitionCatalog> catalogOf(String owner, long topicId) throws IOException {
-        Optional<CatalogKey.Found> found = Optional.empty();
-        for (int attempts = 0; attempts < 2 && found.isEmpty(); attempts++) {
-            found = CatalogKey.firstIntact(objects, CatalogKey.list(objects, owner, topicId));
-        }
-        return found.map(CatalogKey.Found::catalog);
+        return CatalogKey.newestIntact(objects, owner, topicId).map(CatalogKey.Found::catalog);
     }
 }

@@ -23,6 +23,8 @@ public record CatalogKey(String owner, long topicId, long version, String random
     private static final Comparator<CatalogKey> BY_AGE =
             Comparator.comparingLong(CatalogKey::version).thenComparing(CatalogKey::random);
 
+    private static final int ATTEMPTS_MAX = 2;
+
     /** An intact catalog with its key. */
     public record Found(CatalogKey key, PartitionCatalog catalog) {}
 
@@ -52,6 +54,19 @@ public record CatalogKey(String owner, long topicId, long version, String random
     public static List<CatalogKey> list(ObjectStore store, String owner, long topicId)
             throws IOException {
         return below(store, prefixOf(owner) + topicId + "/");
+    }
+
+    /**
+     * Reads a partition's newest intact catalog. It retries, because the owner may replace the
+     * catalog during the listing or before the read.
+     */
+    public static Optional<Found> newestIntact(ObjectStore store, String owner, long topicId)
+            throws IOException {
+        Optional<Found> found = Optional.empty();
+        for (int attempts = 0; attempts < ATTEMPTS_MAX && found.isEmpty(); attempts++) {
+            found = firstIntact(store, list(store, owner, topicId));
+        }
+        return found;
     }
 
     /** Reads the first of these catalogs that still exists and is intact. */

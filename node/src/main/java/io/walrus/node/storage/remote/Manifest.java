@@ -135,6 +135,13 @@ public record Manifest(List<Piece> pieces) {
         return FORMAT.read(store, key);
     }
 
+    /** Returns empty unless the store has the intact manifest of this folded segment. */
+    public static Optional<Manifest> readFor(ObjectStore store, SegmentMetadata segment)
+            throws IOException {
+        RemoteCopy copy = segment.remote().orElseThrow();
+        return store.find(copy.key(), copy.tailBytes()).flatMap(bytes -> decode(bytes, segment));
+    }
+
     public byte[] encode() throws IOException {
         return FORMAT.encode(this);
     }

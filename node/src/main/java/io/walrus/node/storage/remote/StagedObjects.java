@@ -29,13 +29,13 @@ public final class StagedObjects {
     private final ObjectStore objects;
     private final AttachedKeys attached;
     private final List<ObjectKey> deletedWithPieces;
-    private String listedPrefix = "";
-    private Set<String> listed = Set.of();
+    private final ObjectListings listings;
 
     private StagedObjects(ClusterMetadata view, ObjectStore objects) {
         this.view = view;
         this.tiering = view.tiering().orElseThrow();
         this.objects = objects;
+        this.listings = new ObjectListings(objects);
         this.attached = AttachedKeys.withoutStaged(view);
         this.deletedWithPieces =
                 tiering.deleting().stream()
@@ -105,7 +105,7 @@ public final class StagedObjects {
         var manifests = new AttachedKeys.Manifests();
         for (RemoteCopy object : needed) {
             String key = RemoteCopy.withoutLocation(object.key());
-            if (!exists(object.key())
+            if (!listings.contains(object.key())
                     || (isBeingDeleted(key)
                             && attached.holderOf(key, objects, manifests).isEmpty())) {
                 return Optional.of(key);
@@ -117,17 +117,5 @@ public final class StagedObjects {
     private boolean isBeingDeleted(String key) {
         return tiering.deleting().contains(key)
                 || deletedWithPieces.stream().anyMatch(manifest -> manifest.covers(key));
-    }
-
-    private boolean exists(String key) throws IOException {
-        String prefix = key.substring(0, key.lastIndexOf('/') + 1);
-        if (!prefix.equals(listedPrefix)) {
-            listed =
-                    objects.list(prefix).stream()
-                            .map(ObjectStore.Item::key)
-                            .collect(Collectors.toSet());
-            listedPrefix = prefix;
-        }
-        return listed.contains(key);
     }
 }
