@@ -8,8 +8,6 @@ import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TieringCommand;
-import io.walrus.node.command.store.AttachPlan;
-import io.walrus.node.command.store.AttachRun;
 import io.walrus.node.observe.health.HealthReason;
 import io.walrus.node.observe.health.LocalFaults;
 import io.walrus.node.storage.remote.RemoteStore;
@@ -19,7 +17,6 @@ import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -249,11 +246,11 @@ final class ScriptedAttachedHealthTest {
                         owner.awaitManifest();
                         owner.checks.skipProbes(1);
                     }
-                    steps.accept(owner, attach(owner));
+                    steps.accept(owner, attachWithoutOwnStore(owner));
                 });
     }
 
-    private TieredScript attach(TieredScript owner) {
+    private TieredScript attachWithoutOwnStore(TieredScript owner) {
         var other = new TieredScript(TieredScript.start(time, owner.store));
         for (Node node : other.cluster.serving()) {
             RemoteStore.Setup usual = other.checks.setupOf(node.member());
@@ -267,20 +264,10 @@ final class ScriptedAttachedHealthTest {
                                     usual.view(),
                                     usual.random()));
         }
-        other.cluster.levels.upgrade(FeatureLevel.OWNERSHIP);
-        other.script.clients.insist(new Command.Delete(Script.TOPIC));
-        AttachPlan plan = new StoredCatalogs(owner.store).plan(Optional.empty(), Map.of());
-        Clients clients = other.script.clients;
-        clients.await(
-                BlockingClient.start(
-                        clients,
-                        link -> {
-                            new AttachRun(plan, StoredCatalogs.retrying(link)).run();
-                            return true;
-                        }));
-        time.runFor(1_000);
+        other.prepareToAttach();
+        other.attachFrom(owner);
+        time.runFor(500);
         assertThat(other.cluster.consensus.state().tiering()).isEmpty();
-        other.written.addAll(owner.written);
         return other;
     }
 
@@ -317,7 +304,7 @@ final class ScriptedAttachedHealthTest {
     }
 
     private void rename(TieredScript tiered, String name, boolean adopts) {
-        String former = tiered.cluster.consensus.state().tiering().orElseThrow().owner();
+        String former = tiered.owner();
         propose(tiered, new TieringCommand.ChangeOwner(former, name, adopts));
         time.runFor(1_000);
         tiered.checks.skipProbes(1);

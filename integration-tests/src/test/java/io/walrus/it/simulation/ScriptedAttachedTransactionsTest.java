@@ -126,7 +126,7 @@ final class ScriptedAttachedTransactionsTest {
 
     private static PartitionCatalog catalogOf(TieredScript tiered) {
         tiered.awaitOffloaded();
-        String owner = tiered.cluster.consensus.state().tiering().orElseThrow().owner();
+        String owner = tiered.owner();
         return new StoredCatalogs(tiered.store).of(owner, TOPIC).orElseThrow();
     }
 
@@ -156,8 +156,7 @@ final class ScriptedAttachedTransactionsTest {
 
     private static void assertAttachesWritten(TieredScript source) {
         source.cluster.machines.forEach(Machine::cutPower);
-        TieredScript target =
-                ScriptedCatalogsTest.attachTo(ScriptedCatalogsTest.startEmpty(source), source);
+        TieredScript target = source.startEmpty().attachFrom(source);
         target.assertEveryNodeReadsAll();
         assertThat(target.segments().mapToLong(SegmentMetadata::records).sum())
                 .isEqualTo(source.written.size());

@@ -8,7 +8,6 @@ import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.command.store.AttachPlan;
-import io.walrus.node.command.store.AttachRun;
 import io.walrus.node.command.store.StoreContents;
 import io.walrus.node.observe.TopicTiers;
 import io.walrus.node.storage.remote.CatalogKey;
@@ -26,8 +25,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -77,7 +74,7 @@ final class ScriptedCatalogsTest {
                     tiered.cluster.machines.forEach(Machine::cutPower);
 
                     tiered.store.set(SimulatedStore.Condition.UP);
-                    attachTo(startEmpty(tiered), tiered).assertEveryNodeReadsAll();
+                    tiered.startEmpty().attachFrom(tiered).assertEveryNodeReadsAll();
                     tiered.cluster.machines.forEach(Machine::start);
                 });
     }
@@ -99,8 +96,8 @@ final class ScriptedCatalogsTest {
                             .orElseThrow()
                             .propose(
                                     new TieringCommand.ChangeOwner(
-                                            ownerOf(tiered), "renamed", false));
-                    tiered.await("the new name", () -> ownerOf(tiered).equals("renamed"));
+                                            tiered.owner(), "renamed", false));
+                    tiered.await("the new name", () -> tiered.owner().equals("renamed"));
                     awaitCatalog(tiered);
                     assertThatThrownBy(
                                     () ->
@@ -166,7 +163,7 @@ final class ScriptedCatalogsTest {
                     tiered.offload(16);
                     tiered.awaitManifest();
                     awaitCatalog(tiered);
-                    TieredScript other = attachTo(startEmpty(tiered), tiered);
+                    TieredScript other = tiered.startEmpty().attachFrom(tiered);
                     tiered.cluster.machines.forEach(Machine::cutPower);
                     List<String> before = objectsOf(tiered);
                     long attachedRows = attached(other).count();
@@ -179,9 +176,9 @@ final class ScriptedCatalogsTest {
 
                     // The catalog of the second cluster leads to the objects of both.
                     awaitCatalog(other);
-                    AttachPlan both = planOf(other);
+                    AttachPlan both = other.plan();
                     other.script.clients.insist(new Command.Delete(Script.TOPIC));
-                    attach(other, both, UnaryOperator.identity());
+                    other.attach(both);
                     other.assertEveryNodeReadsAll();
 
                     other.deleteTopic();
@@ -204,7 +201,7 @@ final class ScriptedCatalogsTest {
                     tiered.awaitManifest();
                     awaitCatalog(tiered);
                     Cluster copy = tiered.cluster.copy();
-                    AttachPlan stale = planOf(tiered);
+                    AttachPlan stale = tiered.plan();
                     List<String> written = List.copyOf(tiered.written);
                     Set<String> keys = tiered.checks.referenced();
                     tiered.checks.skipProbes(1);
@@ -216,8 +213,8 @@ final class ScriptedCatalogsTest {
                     // This stands for their deletion, which the copy's checks would not expect.
                     keys.forEach(tiered.store::lose);
 
-                    TieredScript other = startEmpty(tiered);
-                    attach(other, stale, UnaryOperator.identity());
+                    TieredScript other = tiered.startEmpty();
+                    other.attach(stale);
                     assertEventuallyReads(other.script.clients, written);
 
                     List<String> before = objectsOf(tiered);
@@ -233,14 +230,13 @@ final class ScriptedCatalogsTest {
         run(
                 tiered -> {
                     tiered.offload(1);
-                    TieredScript other = attachTo(startEmpty(tiered), tiered);
+                    TieredScript other = tiered.startEmpty().attachFrom(tiered);
 
                     tiered.store.set(SimulatedStore.Condition.UNMOUNTED);
                     assertThat(other.read(1)).isInstanceOf(Reply.Err.class);
                     time.runFor(500);
                     assertThat(other.missing()).isEmpty();
-                    assertThatThrownBy(
-                                    () -> attach(other, planOf(tiered), UnaryOperator.identity()))
+                    assertThatThrownBy(() -> other.attach(tiered.plan()))
                             .hasStackTraceContaining("every node must be able to read");
 
                     tiered.store.set(SimulatedStore.Condition.UP);
@@ -259,13 +255,12 @@ final class ScriptedCatalogsTest {
         run(
                 tiered -> {
                     tiered.offload(2);
-                    TieredScript other = startEmpty(tiered);
+                    TieredScript other = tiered.startEmpty();
 
                     assertThatThrownBy(
                                     () ->
-                                            attach(
-                                                    other,
-                                                    planOf(tiered),
+                                            other.attach(
+                                                    tiered.plan(),
                                                     cluster ->
                                                             command -> {
                                                                 if (isStep(command, "finish")) {
@@ -278,7 +273,7 @@ final class ScriptedCatalogsTest {
                     assertThat(other.cluster.consensus.state().topic(Script.TOPIC)).isEmpty();
 
                     tiered.offload(1);
-                    attachTo(other, tiered).assertEveryNodeReadsAll();
+                    other.attachFrom(tiered).assertEveryNodeReadsAll();
                 });
     }
 
@@ -287,12 +282,11 @@ final class ScriptedCatalogsTest {
         run(
                 tiered -> {
                     tiered.offload(1);
-                    AttachPlan plan = withGap(planOf(tiered), 450);
+                    AttachPlan plan = withGap(tiered.plan(), 450);
                     tiered.script.clients.insist(new Command.Delete(Script.TOPIC));
                     var steps = new ArrayList<Command>();
 
-                    attach(
-                            tiered,
+                    tiered.attach(
                             plan,
                             cluster ->
                                     command -> {
@@ -350,36 +344,6 @@ final class ScriptedCatalogsTest {
                 });
     }
 
-    static TieredScript startEmpty(TieredScript beside) {
-        var other = new TieredScript(TieredScript.start(beside.cluster.time, beside.store));
-        other.cluster.levels.upgrade(FeatureLevel.OWNERSHIP);
-        other.script.clients.insist(new Command.Delete(Script.TOPIC));
-        return other;
-    }
-
-    static TieredScript attachTo(TieredScript target, TieredScript source) {
-        attach(target, planOf(source), UnaryOperator.identity());
-        target.written.addAll(source.written);
-        return target;
-    }
-
-    private static void attach(
-            TieredScript target, AttachPlan plan, UnaryOperator<Function<Command, Reply>> fault) {
-        Clients clients = target.script.clients;
-        var run =
-                BlockingClient.start(
-                        clients,
-                        link -> {
-                            new AttachRun(plan, fault.apply(StoredCatalogs.retrying(link))).run();
-                            return true;
-                        });
-        target.await("the command", run::isComplete);
-        if (run.failed()) {
-            throw new IllegalStateException(run.cause());
-        }
-        target.cluster.time.runFor(500);
-    }
-
     private static void assertEventuallyReads(Clients clients, List<String> written) {
         var entries = new ArrayList<String>();
         for (int segment = 1; segment <= written.size() / 2; segment++) {
@@ -418,10 +382,6 @@ final class ScriptedCatalogsTest {
                 && restore.step().toJsonObject().getString("step").equals(name);
     }
 
-    private static AttachPlan planOf(TieredScript source) {
-        return new StoredCatalogs(source.store).plan(Optional.of(ownerOf(source)), Map.of());
-    }
-
     private static Stream<RemoteCopy> copies(TieredScript tiered) {
         return tiered.segments().flatMap(row -> row.remote().stream());
     }
@@ -432,7 +392,7 @@ final class ScriptedCatalogsTest {
 
     private static List<String> listedKeys(TieredScript tiered) {
         return new StoredCatalogs(tiered.store)
-                .of(ownerOf(tiered), Script.TOPIC).stream()
+                .of(tiered.owner(), Script.TOPIC).stream()
                         .flatMap(PartitionCatalog::copies)
                         .map(RemoteCopy::key)
                         .toList();
@@ -446,11 +406,7 @@ final class ScriptedCatalogsTest {
 
     private static List<String> objectsOf(TieredScript tiered) {
         return tiered.store.keys().stream()
-                .filter(key -> key.startsWith(ownerOf(tiered) + "/") && !TieringChecks.isClaim(key))
+                .filter(key -> key.startsWith(tiered.owner() + "/") && !TieringChecks.isClaim(key))
                 .toList();
-    }
-
-    private static String ownerOf(TieredScript tiered) {
-        return tiered.cluster.consensus.state().tiering().orElseThrow().owner();
     }
 }

@@ -1,7 +1,5 @@
 package io.walrus.it.simulation;
 
-import static io.walrus.it.simulation.ScriptedCatalogsTest.attachTo;
-import static io.walrus.it.simulation.ScriptedCatalogsTest.startEmpty;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.internal.store.DirectoryStore;
@@ -72,7 +70,7 @@ final class ScriptedCopiedStoreTest {
 
                     String piece = tiered.checks.piecesOf(manifest).get(1);
                     tiered.store.lose(piece);
-                    TieredScript other = attachTo(startEmpty(tiered), tiered);
+                    TieredScript other = tiered.startEmpty().attachFrom(tiered);
 
                     int end = 2 * ObjectKey.parse(piece).orElseThrow().first();
                     other.written.subList(end - 2, end).clear();
@@ -91,7 +89,7 @@ final class ScriptedCopiedStoreTest {
                     Map<String, byte[]> objects = objectsOf(tiered);
                     objects.keySet().removeIf(key -> CatalogKey.parse(key).isPresent());
                     objects.putAll(earlier);
-                    objects.put(ownerOf(tiered) + "/99/0/1-1-0123456789abcdef", new byte[10]);
+                    objects.put(tiered.owner() + "/99/0/1-1-0123456789abcdef", new byte[10]);
 
                     assertThat(planOf(tiered, objects, Map.of()).warnings())
                             .satisfiesExactly(
@@ -111,11 +109,11 @@ final class ScriptedCopiedStoreTest {
         run(
                 first -> {
                     first.offload(2);
-                    TieredScript second = attachTo(startEmpty(first), first);
+                    TieredScript second = first.startEmpty().attachFrom(first);
                     second.offload(1);
                     Map<String, byte[]> all = objectsOf(second);
                     Map<String, byte[]> ofSecond = objectsOf(second);
-                    ofSecond.keySet().removeIf(key -> key.startsWith(ownerOf(first) + "/"));
+                    ofSecond.keySet().removeIf(key -> key.startsWith(first.owner() + "/"));
 
                     AttachPlan moved = planOf(second, all, Map.of());
                     assertThat(attachedLocationsOf(moved))
@@ -219,7 +217,7 @@ final class ScriptedCopiedStoreTest {
         try {
             StoreAccess access =
                     accessTo(directoryWith(copied), location -> directoryWith(original));
-            return AttachPlan.read(access, Optional.of(ownerOf(source)), Map.of());
+            return AttachPlan.read(access, Optional.of(source.owner()), Map.of());
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
@@ -252,9 +250,5 @@ final class ScriptedCopiedStoreTest {
 
     private static String gap(long first, long last) {
         return "the offsets %s to %s of %s@0".formatted(first, last, Script.TOPIC);
-    }
-
-    private static String ownerOf(TieredScript tiered) {
-        return tiered.cluster.consensus.state().tiering().orElseThrow().owner();
     }
 }

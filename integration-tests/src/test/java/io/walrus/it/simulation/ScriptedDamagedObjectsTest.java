@@ -9,7 +9,6 @@ import io.vertx.core.json.JsonObject;
 import io.walrus.cli.backup.BackupCommands;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.command.store.AttachPlan;
-import io.walrus.node.command.store.AttachRun;
 import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.storage.format.StoredSegment;
@@ -211,20 +210,11 @@ final class ScriptedDamagedObjectsTest {
                     damage(tiered, 3);
                     new LossFaults(tiered.script.clients).acceptLoss(TOPIC);
                     time.runFor(30_000);
-                    AttachPlan plan =
-                            new StoredCatalogs(tiered.store).plan(Optional.empty(), Map.of());
+                    AttachPlan plan = tiered.plan();
                     tiered.cluster.machines.forEach(Machine::cutPower);
-                    var other = new TieredScript(TieredScript.start(time, tiered.store));
+                    TieredScript other = tiered.startEmpty();
                     Clients clients = other.script.clients;
-                    other.cluster.levels.upgrade(FeatureLevel.OWNERSHIP);
-                    clients.insist(new Command.Delete(TOPIC));
-                    clients.await(
-                            BlockingClient.start(
-                                    clients,
-                                    link -> {
-                                        new AttachRun(plan, StoredCatalogs.retrying(link)).run();
-                                        return true;
-                                    }));
+                    other.attach(plan);
 
                     flip(other, 6);
                     time.runFor(500);

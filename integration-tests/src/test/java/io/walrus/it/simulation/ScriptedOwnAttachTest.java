@@ -9,7 +9,6 @@ import io.walrus.metadata.TieringCommand;
 import io.walrus.node.command.store.AttachPlan;
 import io.walrus.protocol.Command;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -33,7 +32,7 @@ final class ScriptedOwnAttachTest {
         AttachPlan plan = planAndDelete(tiered);
         tiered.script.clients.insist(new Command.ClaimStore(true));
 
-        attach(tiered, plan);
+        tiered.attach(plan);
         tiered.checks.skipToDeletion();
         tiered.checks.awaitSettled();
 
@@ -76,20 +75,16 @@ final class ScriptedOwnAttachTest {
     }
 
     private static void assertRefused(TieredScript tiered, AttachPlan plan, String key) {
-        assertThatThrownBy(() -> attach(tiered, plan))
+        assertThatThrownBy(() -> tiered.attach(plan))
                 .cause()
                 .hasMessageContainingAll("has begun to delete", key);
         assertThat(tiered.cluster.consensus.state().restore()).isEmpty();
     }
 
     private static AttachPlan planAndDelete(TieredScript tiered) {
-        AttachPlan plan = new StoredCatalogs(tiered.store).plan(Optional.empty(), Map.of());
+        AttachPlan plan = tiered.plan();
         tiered.script.clients.insist(new Command.Delete(Script.TOPIC));
         return plan;
-    }
-
-    private static void attach(TieredScript tiered, AttachPlan plan) {
-        tiered.script.clients.await(StoredCatalogs.attach(tiered.script.clients, plan));
     }
 
     private static Tiering tieringOf(TieredScript tiered) {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** Runs the classes behind {@code walrus store list} and {@code attach} on a simulated store. */
 final class StoredCatalogs implements ObjectStore {
@@ -63,10 +64,16 @@ final class StoredCatalogs implements ObjectStore {
 
     /** Starts the requests of {@code walrus store attach}. */
     static Future<Boolean> attach(Clients target, AttachPlan plan) {
+        return attach(target, plan, UnaryOperator.identity());
+    }
+
+    /** Likewise, but sends them through a fault. */
+    static Future<Boolean> attach(
+            Clients target, AttachPlan plan, UnaryOperator<Function<Command, Reply>> fault) {
         return BlockingClient.start(
                 target,
                 link -> {
-                    new AttachRun(plan, retrying(link)).run();
+                    new AttachRun(plan, fault.apply(retrying(link))).run();
                     return true;
                 });
     }

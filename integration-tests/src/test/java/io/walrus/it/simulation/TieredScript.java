@@ -2,9 +2,11 @@ package io.walrus.it.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.Future;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.command.store.AttachPlan;
 import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.compaction.OldSegments;
 import io.walrus.node.storage.packed.PackOptions;
@@ -15,9 +17,12 @@ import io.walrus.protocol.Reply;
 import io.walrus.wal.Backend;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** A {@link Script} whose topic is tiered, with two entries in each sealed segment. */
@@ -69,8 +74,48 @@ final class TieredScript {
                 cluster -> TieringChecks.attach(cluster, store));
     }
 
-    void tier() {
+    /** Starts another cluster on the same store, which is ready to attach the topic. */
+    TieredScript startEmpty() {
+        var other = new TieredScript(start(time, store));
+        other.prepareToAttach();
+        return other;
+    }
 
+    void prepareToAttach() {
+        cluster.levels.upgrade(FeatureLevel.OWNERSHIP);
+        script.clients.insist(new Command.Delete(Script.TOPIC));
+    }
+
+    String owner() {
+        return cluster.consensus.state().tiering().orElseThrow().owner();
+    }
+
+    /** Returns the plan for attaching this cluster's topics. */
+    AttachPlan plan() {
+        return new StoredCatalogs(store).plan(Optional.of(owner()), Map.of());
+    }
+
+    /** Attaches the source's topic, and from then on expects its entries. */
+    TieredScript attachFrom(TieredScript source) {
+        attach(source.plan());
+        written.addAll(source.written);
+        return this;
+    }
+
+    void attach(AttachPlan plan) {
+        attach(plan, UnaryOperator.identity());
+    }
+
+    void attach(AttachPlan plan, UnaryOperator<Function<Command, Reply>> fault) {
+        Future<Boolean> run = StoredCatalogs.attach(script.clients, plan, fault);
+        await("the command", run::isComplete);
+        if (run.failed()) {
+            throw new IllegalStateException(run.cause());
+        }
+        time.runFor(500);
+    }
+
+    void tier() {
         script.clients.insist(new ConfigCommand(Script.TOPIC, TieredTopics.SETTINGS));
         cluster.levels.upgrade(FeatureLevel.SAFEGUARDS);
     }
