@@ -23,6 +23,9 @@ public final class OwnerNames {
     private static final String RECOVERED = "[0-9a-f]{16}";
     private static final Pattern REPLACEMENT = Pattern.compile(RECOVERED + "(-r-n\\d+)?");
 
+    /** About a week of running time, since a cluster renews its claim twice a minute. */
+    private static final long CHECK_CLAIMS_MAX = 20_000;
+
     private OwnerNames() {}
 
     /** Returns a name for a new cluster, or for one that only changes its name. */
@@ -45,6 +48,7 @@ public final class OwnerNames {
         Tiering lost = last.tiering().orElseThrow();
         boolean repeatsRecovery =
                 lost.owner().matches(RECOVERED)
+                        && !wasInService(last, lost)
                         && (lost.claims().number() == 0 || (adopts && last.nodes().size() == 1));
         return lost.hasAdopted() || repeatsRecovery ? of(random, nodeId) : random;
     }
@@ -69,6 +73,15 @@ public final class OwnerNames {
             successor = names.get(at);
         }
         return names;
+    }
+
+    /**
+     * Uploads alone prove nothing, because a cluster uploads its recovered segments even while the
+     * operator checks them.
+     */
+    private static boolean wasInService(ClusterMetadata last, Tiering lost) {
+        boolean isPastCheck = last.nodes().size() > 1 || lost.claims().number() > CHECK_CLAIMS_MAX;
+        return isPastCheck && lost.keysWith(last.topics().values()).anyMatch(lost::isBelowOwner);
     }
 
     private static boolean isReplacement(String owner) {

@@ -6,11 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.internal.store.DirectoryStore;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.Outcome;
+import io.walrus.metadata.PartitionCommand;
+import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TieringCommand;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.observe.health.LocalFaults;
 import io.walrus.node.segment.FakeMetadata;
@@ -22,11 +28,16 @@ import io.walrus.node.task.ManualScheduler;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clusters of one node share a directory. Each has its own clock, so any of them can be paused. */
@@ -189,6 +200,36 @@ final class ClaimRenewalTest {
         assertThat(recovered.canDelete()).isTrue();
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "1, 0, true, true",
+        "1, 3000, true, true",
+        "1, 21000, false, true",
+        "1, 21000, true, false",
+        "2, 0, false, true",
+        "2, 0, true, false"
+    })
+    void recoveryOfAClusterThatWasInServiceIsNotARepetition(
+            int nodes, int claims, boolean uploads, boolean adoptsOriginal) {
+        Cluster staging = original.recovered(false);
+        for (int id = 2; id <= nodes; id++) {
+            staging.apply(
+                    new MetadataCommand.RegisterNode(
+                            new NodeMetadata(id, "h:" + id, "h", id, "s" + id, 1), ""));
+        }
+        for (int number = 1; number <= claims; number++) {
+            staging.apply(new TieringCommand.RenewClaim(staging.tiering().owner(), number, "t"));
+        }
+        if (uploads) {
+            staging.beginUpload();
+        }
+
+        Cluster recovered = staging.recovered(true);
+        run(1, recovered);
+
+        assertThat(recovered.canDelete()).isEqualTo(adoptsOriginal);
+    }
+
     @Test
     void excessAdoptionOfAnOlderReleaseIsWithdrawn() throws IOException {
         original.claim(true);
@@ -312,6 +353,30 @@ final class ClaimRenewalTest {
             var change =
                     new TieringCommand.ChangeOwner(tiering().owner(), remote.randomName(), true);
             return new Cluster(metadata.view().apply(change).next(), ELSEWHERE);
+        }
+
+        void beginUpload() {
+            var placement = MetadataCommand.Placement.single(1);
+            apply(new MetadataCommand.CreateTopic("t", placement));
+            TopicMetadata topic = metadata.view().topic("t").orElseThrow();
+            var tiered = new TreeMap<>(Map.of(TopicSettings.REMOTE_STORAGE, "true"));
+            apply(new PartitionCommand.ChangeSettings("t", topic.id(), tiered, new TreeSet<>()));
+            var segment = new SegmentId("t", 1);
+            apply(
+                    new MetadataCommand.SealReplicated(
+                            segment,
+                            topic.epoch(),
+                            "s",
+                            1,
+                            CursorPosition.START,
+                            Optional.of(placement),
+                            topic.lastSegment().copies()));
+            var upload = new Tiering.Upload(1, 1, segment, topic.id(), 0);
+            apply(new TieringCommand.BeginUpload(tiering().owner() + "/object", upload));
+        }
+
+        void apply(MetadataCommand command) {
+            assertThat(metadata.apply(command)).isInstanceOf(Outcome.Applied.class);
         }
 
         Tiering tiering() {
