@@ -192,6 +192,12 @@ public sealed interface BackupCommand extends Command.OfBackups {
      *   <li>{@code stage}: Records a partition without making it visible. Earlier segments that
      *       were already staged are kept. Further keys: {@code snapshot}, with {@code holders} and
      *       {@code size} added to each segment that has entries.
+     *   <li>{@code reach}: Fails below feature level 11, or if the node cannot read the stores of
+     *       some objects. It changes nothing. Further keys: the objects' {@code keys}, each as
+     *       {@code LOCATION#KEY}.
+     *   <li>{@code attach}: Like {@code stage}, but for a partition whose entries stay in an object
+     *       store. Further keys: its reserved {@code id}, and its {@code catalog} in URL-safe
+     *       Base64.
      *   <li>{@code finish}: Publishes all staged partitions. Fails if the numbers do not match, or
      *       if the restore has already finished. Further keys: the numbers of {@code partitions}
      *       and {@code lost_segments}.
