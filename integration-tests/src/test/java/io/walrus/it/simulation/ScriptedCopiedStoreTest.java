@@ -135,11 +135,38 @@ final class ScriptedCopiedStoreTest {
     }
 
     @Test
+    void copyWithoutTheFormerOwnersMarkerIsNotPreferred() throws IOException {
+        String object = "former/1/0/1-1-0123456789abcdef";
+        String marker = RemoteStore.markerOf("former");
+        DirectoryStore original = directoryWith(Map.of(object, new byte[10], marker, new byte[1]));
+        DirectoryStore copy = directoryWith(Map.of(object, new byte[10]));
+        addCatalog(copy, "a", 1, "orders", "/original#former");
+
+        AttachPlan plan =
+                AttachPlan.read(accessTo(copy, location -> original), Optional.of("a"), Map.of());
+
+        assertThat(attachedLocationsOf(plan)).containsExactly("/original");
+        assertThat(plan.warnings()).singleElement().asString().contains("lacks " + marker);
+    }
+
+    @Test
+    void emptyDirectoryNeedsNoCatalog() throws IOException {
+        DirectoryStore store = directoryWith(Map.of("a/3/0/1-1-0123456789abcdef", new byte[10]));
+        addCatalog(store, "a", 1, "orders", "a");
+        Files.createDirectories(Path.of(store.toString(), "a/2/0"));
+        Files.createDirectories(Path.of(store.toString(), "a/4"));
+
+        StoreContents contents = StoreContents.read(accessTo(store, location -> store));
+
+        assertThat(contents.clusters().get(0).uncataloged()).containsExactly("a/3/");
+    }
+
+    @Test
     void attachDoesNotListTheObjectsOfOtherTopicsOrClusters() throws IOException {
         DirectoryStore store = directoryWith(Map.of());
-        addCatalog(store, "a", 1, "orders", "");
-        addCatalog(store, "a", 2, "other", "");
-        addCatalog(store, "b", 1, "orders", "");
+        addCatalog(store, "a", 1, "orders", "a");
+        addCatalog(store, "a", 2, "other", "a");
+        addCatalog(store, "b", 1, "orders", "b");
         for (String prefix : List.of("a/2", "b/1", "unrelated/files")) {
             // Unlike a lack of permissions, this also fails a listing by root.
             Path loop = Files.createDirectories(Path.of(store.toString(), prefix)).resolve("loop");
@@ -155,8 +182,8 @@ final class ScriptedCopiedStoreTest {
     @Test
     void unreachableLocationIsNotTriedForEachPartition() throws IOException {
         DirectoryStore store = directoryWith(Map.of());
-        addCatalog(store, "a", 1, "orders", "/away");
-        addCatalog(store, "a", 2, "other", "/away");
+        addCatalog(store, "a", 1, "orders", "/away#a");
+        addCatalog(store, "a", 2, "other", "/away#a");
         var attempts = new ArrayList<String>();
         RemoteStore.Opener unreachable =
                 location -> {
@@ -175,10 +202,11 @@ final class ScriptedCopiedStoreTest {
 
     /** Adds a topic with one row, but not that row's object. */
     private static void addCatalog(
-            DirectoryStore store, String owner, long id, String name, String location)
+            DirectoryStore store, String owner, long id, String name, String objectOwner)
             throws IOException {
         String random = "0123456789abcdef";
-        var copy = RemoteCopy.of(new ObjectKey(owner, id, 1, 1, random).toString(), 10, 5, 2, 0);
+        var copy =
+                RemoteCopy.of(new ObjectKey(objectOwner, id, 1, 1, random).toString(), 10, 5, 2, 0);
         var size = new SegmentSize(2, 10, 0, 0);
         var row = new PartitionCatalog.Row(1, 0, 1, size, Optional.empty(), Optional.of(copy));
         var topic =
@@ -191,9 +219,7 @@ final class ScriptedCopiedStoreTest {
                         0,
                         RetentionRule.EVERYTHING);
         var start = new TrimPoint(0, CursorPosition.START);
-        var catalog =
-                new PartitionCatalog(
-                        owner, List.of(), topic, 0, false, start, List.of(row.at(location)));
+        var catalog = new PartitionCatalog(owner, List.of(), topic, 0, false, start, List.of(row));
         store.create(new CatalogKey(owner, id, 1, random).toString(), catalog.encode());
     }
 

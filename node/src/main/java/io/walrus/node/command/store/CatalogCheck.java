@@ -7,6 +7,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.node.operation.backup.AttachedPartition;
 import io.walrus.node.segment.tiering.ManifestSearch;
+import io.walrus.node.storage.remote.AttachedStores;
 import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.CatalogKey.Found;
 import io.walrus.node.storage.remote.Manifest;
@@ -14,6 +15,7 @@ import io.walrus.node.storage.remote.ObjectKey;
 import io.walrus.node.storage.remote.ObjectListings;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.node.storage.remote.PartitionCatalog.Row;
+import io.walrus.node.storage.remote.RemoteStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +40,11 @@ final class CatalogCheck {
     private final CatalogKey key;
     private final PartitionCatalog catalog;
     private final ObjectListings listings;
+
+    /**
+     * Whether this location has the marker of each owner whose attached objects are in it, by key.
+     */
+    private final Map<String, Boolean> markers = new TreeMap<>();
 
     /** Why each of the other locations that the catalog names could not be read. */
     private final Map<String, String> unreadable = new TreeMap<>();
@@ -73,6 +80,9 @@ final class CatalogCheck {
         }
         List<Row> here =
                 existingPartsOf(row.at("")).stream().map(part -> part.at(location)).toList();
+        if (!here.stream().allMatch(Row::isGap) && !hasMarkerOf(copy)) {
+            return existingElsewhere(row, copy.location()).orElse(List.of(row));
+        }
         if (lostOffsets(here) == 0 || copy.location().equals(location)) {
             return here;
         }
@@ -82,6 +92,19 @@ final class CatalogCheck {
             return here.stream().allMatch(Row::isGap) ? List.of(row) : here;
         }
         return lostOffsets(there) < lostOffsets(here) ? there : here;
+    }
+
+    /** A node refuses objects that are not beside their owner's marker. */
+    private boolean hasMarkerOf(RemoteCopy copy) throws IOException {
+        String marker =
+                RemoteStore.markerOf(
+                        RemoteCopy.withoutLocation(AttachedStores.ownerOf(copy.key())));
+        Boolean exists = markers.get(marker);
+        if (exists == null) {
+            exists = store.find(marker, 1).isPresent();
+            markers.put(marker, exists);
+        }
+        return exists;
     }
 
     private Optional<List<Row>> existingElsewhere(Row row, String other) {
@@ -147,6 +170,13 @@ final class CatalogCheck {
                                     name,
                                     catalog.endOffset(),
                                     EntryWriter.counted(later, "later segment")));
+        }
+        for (Map.Entry<String, Boolean> marker : markers.entrySet()) {
+            if (!marker.getValue()) {
+                warnings.add(
+                        "Some history of %s cannot be attached from %s, because that location lacks %s. Copy that object too, or the topic will need the history's original location."
+                                .formatted(name, location, marker.getKey()));
+            }
         }
         unreadable.forEach(
                 (other, reason) ->

@@ -202,7 +202,27 @@ public record StoreContents(String location, List<Cluster> clusters) {
                         owner,
                         new TreeMap<>(byName).values().stream().map(History::of).toList(),
                         List.copyOf(unreadable),
-                        List.copyOf(uncataloged)));
+                        withObjects(access, List.copyOf(uncataloged))));
+    }
+
+    /** Unlike a bucket, a file system also lists empty directories. */
+    private static List<String> withObjects(StoreAccess access, List<String> partitions)
+            throws IOException {
+        Read<String, Optional<String>> unlessEmpty =
+                prefix ->
+                        hasObjects(access.objects(), prefix)
+                                ? Optional.of(prefix)
+                                : Optional.empty();
+        return access.readEach(partitions, unlessEmpty).stream().flatMap(Optional::stream).toList();
+    }
+
+    private static boolean hasObjects(ObjectStore store, String partition) throws IOException {
+        for (ObjectStore.Item group : store.listChildren(partition)) {
+            if (group.key().endsWith("/") && !store.list(group.key()).isEmpty()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static Optional<Checked> newestOf(
