@@ -80,7 +80,7 @@ public final class OwnerNames {
      * operator checks them.
      */
     private static boolean wasInService(ClusterMetadata last, Tiering lost) {
-        boolean isPastCheck = last.nodes().size() > 1 || lost.claims().number() > CHECK_CLAIMS_MAX;
+        boolean isPastCheck = lost.claims().number() > CHECK_CLAIMS_MAX;
         return isPastCheck && lost.keysWith(last.topics().values()).anyMatch(lost::isBelowOwner);
     }
 

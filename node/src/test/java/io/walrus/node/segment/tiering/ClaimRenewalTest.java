@@ -206,8 +206,8 @@ final class ClaimRenewalTest {
         "1, 3000, true, true",
         "1, 21000, false, true",
         "1, 21000, true, false",
-        "2, 0, false, true",
-        "2, 0, true, false"
+        "2, 0, true, true",
+        "2, 1, true, false"
     })
     void recoveryOfAClusterThatWasInServiceIsNotARepetition(
             int nodes, int claims, boolean uploads, boolean adoptsOriginal) {
