@@ -249,7 +249,7 @@ final class ScriptedDamagedObjectsTest {
 
     /** Each entry is its own offset. The last segment is too large to be merged. */
     private void fillAndMerge(Script script) {
-        script.cluster.levels.upgrade(FeatureLevel.OWNERSHIP);
+        script.cluster.levels.upgrade(FeatureLevel.NEWEST);
         script.pauseCleaners(TOPIC, 600_000);
         var producer = new ScriptedProducer(script, "writer");
         for (int segment = 0; segment < MERGED; segment++) {

@@ -269,7 +269,7 @@ final class ScriptedMergedFilesTest {
                 time,
                 () -> new Script(time, nodes, Backend.MAPPED, rewriting, setUp),
                 script -> {
-                    script.cluster.levels.upgrade(FeatureLevel.OWNERSHIP);
+                    script.cluster.levels.upgrade(FeatureLevel.NEWEST);
                     script.pauseCleaners(TOPIC, 600_000);
                     steps.accept(script);
                 });

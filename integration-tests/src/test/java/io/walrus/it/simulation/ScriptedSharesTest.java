@@ -32,7 +32,7 @@ final class ScriptedSharesTest {
                 time,
                 3,
                 script -> {
-                    script.cluster.levels.upgrade(FeatureLevel.OWNERSHIP);
+                    script.cluster.levels.upgrade(FeatureLevel.NEWEST);
                     time.runFor(1_000);
                     for (int i = 0; i < 900; i++) {
                         assertThat(ask(script, "stats", "COMMIT orders c%d 1 0".formatted(i)))

@@ -151,7 +151,7 @@ final class ShareSimulationTest {
                 new Timeline(1, Seeds.trace()),
                 3,
                 script -> {
-                    script.cluster.levels.upgrade(FeatureLevel.OWNERSHIP);
+                    script.cluster.levels.upgrade(FeatureLevel.NEWEST);
                     Clients clients = script.clients;
                     var group = new ShareConsumers(clients);
                     ShareConsumers.Consumer consumer = group.join(() -> ACCEPT);
