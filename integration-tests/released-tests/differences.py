@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 from junit_launcher import Broken
 
 KINDS = ("Corrected", "Reworded", "Internal")
-ENTRY = re.compile(r"  (?P<versions>[\d.,]+) (?P<test>\w+#\w+): (?P<text>\S.*)")
+ENTRY = re.compile(r"  (?P<versions>[\d.,]+) (?P<test>\w+(#\w+)?): (?P<text>\S.*)")
 LINK_ERROR = re.compile(
     r"java\.lang\.(?:NoClassDefFound|NoSuchMethod|NoSuchField|AbstractMethod|IllegalAccess|Instantiation"
     r"|IncompatibleClassChange)Error: (.*)")
@@ -82,6 +82,12 @@ def parse_differences(text: str) -> list[Difference]:
 def read_results(reports: Path) -> list[Result]:
     return [result_of(case) for file in sorted(reports.glob("TEST-*.xml"))
             for case in ElementTree.parse(file).iter("testcase")]
+
+
+def unloadable_classes(output: str) -> list[Result]:
+    """Returns a failure for each test class whose own signatures mention a missing class."""
+    issue = r"className = '([\w.]+)'.* resolution failed\n.*Source: .*\n(?:\s+at .*\n)*\s*Cause: (.*)"
+    return [Result(name, "FAILED", cause) for name, cause in dict(re.findall(issue, output)).items()]
 
 
 def result_of(case: ElementTree.Element) -> Result:
