@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 from junit_launcher import Broken
 
 KINDS = ("Corrected", "Reworded", "Internal")
-ENTRY = re.compile(r"  (?P<versions>[\d.,]+) (?P<test>\w+(#\w+)?): (?P<text>\S.*)")
+ENTRY = re.compile(r"  (?P<versions>[\d.,]+) (?P<test>\w+(#\w+)?)(\[(?P<cases>[\d,]+)])?: (?P<text>\S.*)")
 LINK_ERROR = re.compile(
     r"java\.lang\.(?:NoClassDefFound|NoSuchMethod|NoSuchField|AbstractMethod|IllegalAccess|Instantiation"
     r"|IncompatibleClassChange)Error: (.*)")
@@ -71,8 +71,9 @@ def parse_differences(text: str) -> list[Difference]:
         elif heading := re.match(rf"({'|'.join(KINDS)}): \S", line):
             kind = heading[1]
         elif kind and (entry := ENTRY.fullmatch(line)):
-            versions = entry["versions"].split(",")
-            differences += [Difference(kind, version, entry["test"], entry["text"]) for version in versions]
+            cases = [f"[{case}]" for case in entry["cases"].split(",")] if entry["cases"] else [""]
+            differences += [Difference(kind, version, entry["test"] + case, entry["text"])
+                            for version in entry["versions"].split(",") for case in cases]
         elif not kind or line.startswith(" "):
             raise Broken(f"differences.txt:{number}: expected 'KIND: REASON' with one of {', '.join(KINDS)}, "
                          f"and then '  VERSIONS Class#method: TEXT'; got '{line}'")
@@ -93,7 +94,8 @@ def unloadable_classes(output: str) -> list[Result]:
 def result_of(case: ElementTree.Element) -> Result:
     test = f"{case.get('classname')}#{case.get('name', '').partition('(')[0]}"
     if failures := [*case.iter("failure"), *case.iter("error")]:
-        return Result(test, "FAILED", "\n".join(failure.text or "" for failure in failures))
+        number = "".join(re.findall(r"\[\d+]$", case.get("name", "")))
+        return Result(test + number, "FAILED", "\n".join(failure.text or "" for failure in failures))
     if (skipped := case.findtext("skipped")) is not None:
         return Result(test, "SKIPPED", skipped.partition("\n")[0].rpartition("Assumption failed: ")[2])
     return Result(test, "PASSED", "")

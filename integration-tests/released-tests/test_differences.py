@@ -9,7 +9,7 @@ from junit_launcher import Broken
 API = parse_api("io.walrus.Open\n  new(int)\n  void put(int)\n")
 
 
-def accepts(kind: str, failure: str | None, listed: str = "ATest#works: Error") -> bool:
+def accepts(kind: str, failure: str | None, listed: str = "ATest#works[1]: Error") -> bool:
     case = ElementTree.Element("testcase", classname="io.walrus.ATest", name="works(int)[1]")
     if failure is not None:
         ElementTree.SubElement(case, "error").text = f"java.lang.{failure}\n\tat io.walrus.ATest.works"
@@ -18,8 +18,8 @@ def accepts(kind: str, failure: str | None, listed: str = "ATest#works: Error") 
 
 class DifferencesTest(unittest.TestCase):
     def test_failure_needs_an_entry_with_its_name_and_text(self) -> None:
-        self.assertTrue(accepts("Corrected", "AssertionError: got 1", "ATest#works: got 1"))
-        for listed in "", "ATest#works: got 2", "ATest#other: got 1":
+        self.assertTrue(accepts("Corrected", "AssertionError: got 1", "ATest#works[1]: got 1"))
+        for listed in "", "ATest#works[1]: got 2", "ATest#works[2]: got 1", "ATest#other[1]: got 1":
             self.assertFalse(accepts("Corrected", "AssertionError: got 1", listed), listed)
 
     def test_entry_of_a_passing_test_is_stale(self) -> None:
@@ -36,4 +36,4 @@ class DifferencesTest(unittest.TestCase):
             self.assertFalse(accepts("Internal", failure) or accepts("Corrected", failure), failure)
 
     def test_entry_needs_a_reason(self) -> None:
-        self.assertRaises(Broken, parse_differences, "Corrected: A reason.\n\n  1.0 ATest#works: got 1")
+        self.assertRaises(Broken, parse_differences, "Corrected: A reason.\n\n  1.0 ATest#works[1]: got 1")
