@@ -32,6 +32,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -111,6 +112,24 @@ final class CatalogWriter extends JobRunner {
     @Override
     protected boolean isWanted(String partition) {
         return node.mayWriteToStore() && ledHere(node.view(), partition).isPresent();
+    }
+
+    /**
+     * The leader changes at each rollover, so a failure counts until any node has made progress.
+     */
+    @Override
+    protected BooleanSupplier whileUndone(String partition) {
+        Optional<CatalogCheckpoint> before =
+                node.view().topic(partition).flatMap(TopicMetadata::catalog);
+        return () -> isWanted(partition) || isStillBehind(partition, before);
+    }
+
+    private boolean isStillBehind(String partition, Optional<CatalogCheckpoint> before) {
+        ClusterMetadata view = node.view();
+        return view.topic(partition)
+                .filter(topic -> topic.catalog().equals(before) && needsCatalog(view, topic))
+                .filter(topic -> awaitsCheckpoint(view, topic))
+                .isPresent();
     }
 
     @Override
@@ -293,7 +312,9 @@ final class CatalogWriter extends JobRunner {
         if (!Refusals.from(failure).is(Reason.CHANGED)) {
             pause.failed();
         }
-        outcomes.failed(partition, partition, () -> !isStopped() && isWanted(partition), failure);
+        BooleanSupplier isUndone = whileUndone(partition);
+        outcomes.failed(
+                partition, partition, () -> !isStopped() && isUndone.getAsBoolean(), failure);
     }
 
     private CompletionStage<Confirmed> reconcile(String partition) {

@@ -4,6 +4,7 @@ import static io.walrus.node.segment.tiering.TieredNodes.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TieringCommand;
@@ -17,6 +18,7 @@ import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.FailingWork;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
@@ -152,21 +154,31 @@ final class JobOutcomesTest {
         nodes.set(TOPIC, TopicSettings.LOCAL_RETENTION_BYTES, "0");
         assertStaysReported("offloading a segment of orders");
 
-        nodes.register(2, 1);
-        nodes.live.add(2);
-        TopicMetadata topic = nodes.topic(TOPIC);
-        nodes.apply(
-                new MetadataCommand.SealReplicated(
-                        new SegmentId(TOPIC, 2),
-                        topic.epoch(),
-                        "store-1",
-                        0,
-                        CursorPosition.START,
-                        Optional.of(MetadataCommand.Placement.single(2)),
-                        topic.lastSegment().copies()));
+        passLeadershipOn();
         assertStaysReported("offloading a segment of orders");
 
         nodes.apply(new TieringCommand.Offload(new SegmentId(TOPIC, 1), nodes.copy(1).key()));
+        assertThat(healthAfterAProbe()).isEmpty();
+    }
+
+    @Test
+    void failingCatalogIsStillReportedAfterTheLeaderHasChanged() {
+        nodes.seal(TOPIC);
+        nodes.runFor(2_000);
+        nodes.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.RESILIENCE));
+        nodes.probe();
+        refuse(request -> true);
+        assertStaysReported("writing the catalog of orders");
+
+        passLeadershipOn();
+        assertStaysReported("writing the catalog of orders");
+
+        nodes.apply(
+                new TieringCommand.CheckpointCatalog(
+                        TOPIC,
+                        nodes.topic(TOPIC).id(),
+                        nodes.tiering().owner(),
+                        List.of(nodes.copy(1).key())));
         assertThat(healthAfterAProbe()).isEmpty();
     }
 
@@ -186,6 +198,21 @@ final class JobOutcomesTest {
     private boolean isUploading(int number) {
         return nodes.tiering().uploads().values().stream()
                 .anyMatch(upload -> upload.segment().number() == number);
+    }
+
+    private void passLeadershipOn() {
+        nodes.register(2, 1);
+        nodes.live.add(2);
+        TopicMetadata topic = nodes.topic(TOPIC);
+        nodes.apply(
+                new MetadataCommand.SealReplicated(
+                        new SegmentId(TOPIC, 2),
+                        topic.epoch(),
+                        "store-1",
+                        0,
+                        CursorPosition.START,
+                        Optional.of(MetadataCommand.Placement.single(2)),
+                        topic.lastSegment().copies()));
     }
 
     private void refuse(Predicate<String> isRefused) {
