@@ -164,7 +164,8 @@ final class Simulation {
             cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);
         } else if (features.hasAny(Feature.TRANSACTIONS, Feature.BACKUPS)
                 || (features.needsStore() && time.chance(0.5))) {
-            cluster.consensus.useFeatureLevel(FeatureLevel.SAFEGUARDS);
+            cluster.consensus.useFeatureLevel(
+                    time.chance(0.5) ? FeatureLevel.SAFEGUARDS : FeatureLevel.OWNERSHIP);
         }
         cluster.start();
         new Convergence(cluster).await();
