@@ -47,7 +47,7 @@ public final class Confirmation {
         }
     }
 
-    /** Fails if a person declines at Walrus's own prompt. Anywhere else, nobody is asked. */
+    /** Fails if a person declines at Walrus's own prompt. It does not ask anywhere else. */
     public void askAtPrompt(WalrusCommand root, String effect) {
         if (root.isAtPrompt()) {
             ask(root, List.of("This " + effect + "."));

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * <pre>
  * RANDOM-nID     may adopt whatever its predecessor could have adopted
  * RANDOM         was recovered, and may adopt only what its predecessor owned
- * RANDOM-r-nID   likewise, but was started from its predecessor's disks
+ * RANDOM-r-nID   has the same limit, and was started from its predecessor's disks
  * </pre>
  *
  * The names carry this because they exist at every feature level, and a cluster cannot be upgraded
