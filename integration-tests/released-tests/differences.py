@@ -97,7 +97,8 @@ def result_of(case: ElementTree.Element) -> Result:
         number = "".join(re.findall(r"\[\d+]$", case.get("name", "")))
         return Result(test + number, "FAILED", "\n".join(failure.text or "" for failure in failures))
     if (skipped := case.findtext("skipped")) is not None:
-        return Result(test, "SKIPPED", skipped.partition("\n")[0].rpartition("Assumption failed: ")[2])
+        reason = re.sub(r"^\S+Exception: (Assumption failed: )?", "", skipped.partition("\n")[0])
+        return Result(test, "SKIPPED", reason)
     return Result(test, "PASSED", "")
 
 
