@@ -116,7 +116,10 @@ final class Simulation {
             time.afterMillis(time.between(0, FAULT_MILLIS), others::copyDisks);
         }
 
-        attachments.ifPresent(Attachments::start);
+        if (attachments.isPresent()) {
+            attachments.get().start();
+            workloads.transactions.ifPresent(TransactionWorkload::spanRollovers);
+        }
         injectFaults();
         clients.stop();
         tiered.ifPresent(TieredTopics::heal);

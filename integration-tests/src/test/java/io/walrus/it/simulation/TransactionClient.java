@@ -3,7 +3,9 @@ package io.walrus.it.simulation;
 import io.vertx.core.Future;
 import io.walrus.it.simulation.TransactionChecker.Attempt;
 import io.walrus.it.simulation.TransactionChecker.Outcome;
+import io.walrus.protocol.Command;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -50,10 +52,20 @@ final class TransactionClient {
 
     /** Runs one transaction. */
     Future<?> transact() {
+        return transact(this::run);
+    }
+
+    /** Runs one transaction whose records and marker do not all share a segment. */
+    Future<?> transactAcrossRollover() {
+        return transact(this::runAcrossRollover);
+    }
+
+    private Future<?> transact(Function<Attempt, Future<Void>> changes) {
         Future<Boolean> started = isReady ? Future.succeededFuture(true) : protocol.init();
         isReady = false;
         return started.compose(
-                isStarted -> isStarted ? run(checker.begin(name)) : Future.succeededFuture());
+                isStarted ->
+                        isStarted ? changes.apply(checker.begin(name)) : Future.succeededFuture());
     }
 
     private Future<Void> run(Attempt attempt) {
@@ -77,6 +89,15 @@ final class TransactionClient {
                                 time.chance(0.08)
                                         ? Future.succeededFuture()
                                         : end(attempt, isWhole && time.chance(0.75)));
+    }
+
+    private Future<Void> runAcrossRollover(Attempt attempt) {
+        String topic = TransactionWorkload.RESULTS;
+        var roll = new Command.Roll(topic + "@1");
+        Future<Boolean> rolled =
+                then(append(attempt, topic, 1), () -> clients.connect().send(roll).map(true));
+        return then(rolled, () -> append(attempt, topic, 1))
+                .compose(isWhole -> end(attempt, isWhole));
     }
 
     private Future<Boolean> then(Future<Boolean> before, Supplier<Future<Boolean>> change) {

@@ -132,6 +132,15 @@ final class TransactionWorkload {
                 pauseMillisMax, new TransactionClient(clients, checker, name, protocol)::transact);
     }
 
+    /** Adds a producer because of which the uploaded history often ends inside a transaction. */
+    void spanRollovers() {
+        var producer = new NativeTransactions(clients, "roller", tasks, true);
+        clients.repeat(
+                2_000,
+                new TransactionClient(clients, checker, "roller", producer)
+                        ::transactAcrossRollover);
+    }
+
     /** Runs one more transaction, also after the clients have stopped. */
     Future<?> transact() {
         var producer = new NativeTransactions(clients, CURSOR, tasks, false);
