@@ -81,6 +81,9 @@ final class OtherClusters {
     void checkOlderCopy() {
         cluster.machines.forEach(Machine::kill);
         Snapshot older = snapshot.orElseThrow();
+        older.disks()
+                .tiering
+                .ifPresent(checks -> checks.referenced().forEach(checks.store::putBackIfReplaced));
         Clients users = start(older.disks());
         shared.checkFork("the older copy", users, older.promised());
         users.insist(new Command.Append(SharedTopic.TOPIC + "@0", Buffer.buffer("new")));

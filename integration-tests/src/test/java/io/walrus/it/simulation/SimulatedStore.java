@@ -58,6 +58,7 @@ final class SimulatedStore {
     /** What readers get instead of an object; empty if it is lost. */
     private final Map<String, Optional<byte[]>> damage = new HashMap<>();
 
+    private final Map<String, byte[]> deletedAfterDamage = new HashMap<>();
     private final Set<String> everDamaged = new HashSet<>();
     private final Set<String> truncated = new HashSet<>();
     private final Set<String> unfinished = new HashSet<>();
@@ -113,6 +114,11 @@ final class SimulatedStore {
     /** Puts back the lost and damaged objects, as an operator does from the bucket's versions. */
     void repair() {
         damage.clear();
+    }
+
+    /** Also puts back an object that was damaged, uploaded under a new key, and then deleted. */
+    void putBackIfReplaced(String key) {
+        objects.computeIfAbsent(key, deletedAfterDamage::get);
     }
 
     boolean hadDamage() {
@@ -263,6 +269,9 @@ final class SimulatedStore {
                     key,
                     () -> {
                         checks.beforeDelete(key);
+                        stored(key)
+                                .filter(bytes -> wasDamaged(key))
+                                .ifPresent(bytes -> deletedAfterDamage.put(key, bytes));
                         objects.remove(key);
                         damage.remove(key);
                         unfinished.remove(key);
