@@ -16,6 +16,7 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.metadata.lease.Successors;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
@@ -86,6 +87,7 @@ public final class Rollover implements MaintainedPart {
     private final Map<SegmentId, Integer> successors = new ConcurrentHashMap<>();
 
     private final Predicate<Leadership> isBlocking = this::isBlocking;
+    private final Successors leaving = new Successors();
     private final LeaderPins pins = new LeaderPins();
     private final RolloverQueue queue = new RolloverQueue(this::start);
 
@@ -150,10 +152,7 @@ public final class Rollover implements MaintainedPart {
                 successor.isPresent()
                         ? successor
                         : view.topic(id.topic())
-                                .map(
-                                        topic ->
-                                                LeaderRotation.successor(
-                                                        view, topic, liveNodes.get()))
+                                .map(topic -> leaving.choose(view, topic, liveNodes.get()))
                                 .orElse(successor);
         other.ifPresent(node -> successors.put(id, node));
         boolean isLogStopped = store.writeFault().filter(WriteFault::stopsLog).isPresent();

@@ -2,7 +2,6 @@ package io.walrus.metadata.lease;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
-import io.walrus.metadata.LeaderRotation;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.BeginSeal;
 import io.walrus.metadata.MetadataCommand.ExpelNode;
@@ -267,6 +266,7 @@ public final class Takeovers {
         SortedSet<Integer> live = live(view, nowNanos);
         live.remove(except);
         List<BeginSeal> seals = new ArrayList<>();
+        var successors = new Successors();
         int sealsMax =
                 view.featureLevel() >= FeatureLevel.BATCHES ? BATCHED_SEALS_AT_ONCE : SEALS_AT_ONCE;
         for (TopicMetadata topic : topics) {
@@ -279,7 +279,7 @@ public final class Takeovers {
             }
             SegmentId id = new SegmentId(topic.name(), open.get().number());
             if (!sealing.contains(topic.name())) {
-                int next = LeaderRotation.successor(view, topic, live).orElseThrow();
+                int next = successors.choose(view, topic, live).orElseThrow();
                 Placement placement = ReplicaPlacement.next(view, topic, next, live);
                 seals.add(new BeginSeal(id, open.get().epoch(), Optional.of(placement)));
             }
