@@ -1,6 +1,7 @@
 package io.walrus.it.simulation;
 
 import static io.walrus.it.simulation.BalanceRun.SEGMENT_ENTRIES;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.ACCEPT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
@@ -18,9 +19,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who leads the partitions of each topic. {@code -Dwalrus.seed=N} varies the runs. */
 final class LeaderBalanceSimulationTest {
@@ -75,6 +79,34 @@ final class LeaderBalanceSimulationTest {
                     assertThat(shares(cluster, "orders")).containsExactly(2, 2, 2);
                     assertThat(cluster.consensus.state().featureLevel())
                             .isLessThan(FeatureLevel.OPERATIONS);
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void survivorsShareTheTopicsOfANode(boolean isPlanned) {
+        run(
+                5,
+                Setup.Rebalancing.OFF,
+                0,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    for (int i = 0; i < 20; i++) {
+                        create(cluster, "topic-" + i, 1, List.of());
+                    }
+                    write(clients, List.copyOf(cluster.consensus.state().topics().keySet()), 1);
+
+                    if (isPlanned) {
+                        cluster.machine(3).shutDown();
+                    } else {
+                        cluster.machine(3).kill();
+                    }
+                    time.runFor(5_000);
+
+                    assertThat(shares(cluster, cluster.consensus.state().topics().values()))
+                            .containsExactly(5, 5, 0, 5, 5);
+                    cluster.machine(3).start();
+                    new Convergence(cluster).await();
                 });
     }
 
@@ -158,6 +190,74 @@ final class LeaderBalanceSimulationTest {
                     }
                     assertThat(partitions(cluster, "busy").get(0).segmentLeaders().tailMap(first))
                             .containsValues(1, 2, 3);
+                });
+    }
+
+    @Test
+    void partitionOfBusyShareConsumersMovesWithoutLosingAnAcknowledgement() {
+        runWithSurplusQueue(
+                (clients, group) -> {
+                    var consumers = List.of(group.join(() -> ACCEPT), group.join(() -> ACCEPT));
+                    consumers.forEach(consumer -> consumer.recordsMax = () -> 1);
+                    clients.await(consumers.get(0).poll());
+
+                    clients.cluster.machine(3).start();
+                    for (int turn = 0; turn < 40; turn++) {
+                        clients.await(group.produce(2));
+                        int before = group.delivered.size();
+                        clients.await(consumers.get(turn % 2).poll());
+                        // A poll may only acknowledge, but the partition must never be idle by
+                        // chance.
+                        if (group.delivered.size() == before) {
+                            clients.await(consumers.get(turn % 2).poll());
+                        }
+                        time.runFor(200);
+                    }
+                    consumers.forEach(consumer -> clients.await(consumer.commit()));
+
+                    assertThat(group.leader()).isNotEqualTo(2);
+                    assertThat(group.delivered)
+                            .hasSizeGreaterThan(10)
+                            .containsExactlyInAnyOrderElementsOf(group.accepted);
+                });
+    }
+
+    @Test
+    void slowShareConsumerPostponesAMoveWhileTheOthersContinue() {
+        runWithSurplusQueue(
+                (clients, group) -> {
+                    ShareConsumers.Consumer slow = group.join(() -> ACCEPT);
+                    ShareConsumers.Consumer other = group.join(() -> ACCEPT);
+                    clients.await(group.produce(1));
+                    clients.await(slow.poll());
+
+                    clients.cluster.machine(3).start();
+                    time.runFor(SETTLE_MILLIS);
+                    clients.await(group.produce(1));
+                    clients.await(other.poll());
+                    assertThat(group.delivered).hasSize(2);
+                    assertThat(group.leader()).isEqualTo(2);
+
+                    // The locks expire before the next attempt.
+                    time.runFor(60_000);
+                    assertThat(group.leader()).isNotEqualTo(2);
+                });
+    }
+
+    /** Node 2 leads both partitions of a topic. The group's is due to move once node 3 is back. */
+    private void runWithSurplusQueue(BiConsumer<Clients, ShareConsumers> steps) {
+        run(
+                3,
+                Setup.Rebalancing.DEFAULT,
+                0,
+                clients -> {
+                    clients.cluster.machine(3).kill();
+                    time.runFor(5_000);
+                    var onTwo = new Placement(2, List.of(2, 1, 3));
+                    create(clients.cluster, Script.TOPIC, 2, List.of(onTwo, onTwo));
+                    var group = new ShareConsumers(clients, 1);
+                    steps.accept(clients, group);
+                    group.disconnect();
                 });
     }
 

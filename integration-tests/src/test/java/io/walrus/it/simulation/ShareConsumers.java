@@ -6,6 +6,7 @@ import static org.apache.kafka.clients.consumer.AcknowledgeType.REJECT;
 import static org.apache.kafka.clients.consumer.AcknowledgeType.RENEW;
 
 import io.vertx.core.Future;
+import io.walrus.metadata.TopicName;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -65,6 +66,7 @@ final class ShareConsumers {
     private final Clients clients;
     private final KafkaPorts ports;
     private final Timeline time;
+    private final int index;
 
     /** When the acceptance or rejection of each offset was first confirmed. */
     private final Map<Long, Long> finishedNanos = new HashMap<>();
@@ -74,6 +76,12 @@ final class ShareConsumers {
     private final List<Consumer> consumers = new ArrayList<>();
 
     ShareConsumers(Clients clients) {
+        this(clients, 0);
+    }
+
+    /** Uses the partition with this index. */
+    ShareConsumers(Clients clients, int index) {
+        this.index = index;
         this.clients = clients;
         this.ports = new KafkaPorts(clients.cluster);
         this.time = clients.time;
@@ -106,7 +114,9 @@ final class ShareConsumers {
         return ports.call(
                 leader(),
                 KafkaWriter.request(
-                        TOPIC, 0, MemoryRecords.withRecords(Compression.lz4().build(), records)),
+                        TOPIC,
+                        index,
+                        MemoryRecords.withRecords(Compression.lz4().build(), records)),
                 9,
                 ProduceResponseData.class);
     }
@@ -135,7 +145,7 @@ final class ShareConsumers {
     }
 
     int leader() {
-        return clients.cluster.leaderOf(TOPIC).id;
+        return clients.cluster.leaderOf(TopicName.ofPartition(TOPIC, index)).id;
     }
 
     /**
@@ -147,6 +157,7 @@ final class ShareConsumers {
         private final SortedMap<Long, String> held = new TreeMap<>();
         private KafkaLink link = ports.connect(leader()).as(KafkaLink.JAVA);
         IntSupplier recordsMax = () -> time.between(1, 5);
+        int waitMillis = 300;
         private int memberEpoch;
         private int sessionEpoch;
 
@@ -259,7 +270,7 @@ final class ShareConsumers {
         }
 
         private Future<?> fetch(Map<Long, AcknowledgeType> decisions) {
-            var partition = new FetchPartition();
+            var partition = new FetchPartition().setPartitionIndex(index);
             decisions.forEach(
                     (offset, type) ->
                             partition
@@ -276,7 +287,7 @@ final class ShareConsumers {
                             .setGroupId(GROUP)
                             .setMemberId(id)
                             .setShareSessionEpoch(sessionEpoch++)
-                            .setMaxWaitMs(300)
+                            .setMaxWaitMs(waitMillis)
                             .setShareAcquireMode((byte) time.between(0, 1))
                             .setMaxRecords(recordsMax.getAsInt());
             request.topics().add(topic);
@@ -310,7 +321,7 @@ final class ShareConsumers {
         }
 
         private Future<?> acknowledge(Map<Long, AcknowledgeType> decisions) {
-            var partition = new AcknowledgePartition();
+            var partition = new AcknowledgePartition().setPartitionIndex(index);
             decisions.forEach(
                     (offset, type) ->
                             partition

@@ -95,6 +95,44 @@ final class ShareSimulationTest {
                 });
     }
 
+    @Test
+    void fetchThatWaitsDuringAMoveGetsNothingFromTheFormerLeader() {
+        var time = new Timeline(1, Seeds.trace());
+        Script.run(
+                time,
+                3,
+                script -> {
+                    Clients clients = script.clients;
+                    var group = new ShareConsumers(clients);
+                    int leader = group.leader();
+                    ShareConsumers.Consumer consumer = group.join(() -> ACCEPT);
+                    clients.await(append(clients));
+                    finish(clients, consumer::poll);
+                    group.delivered.clear();
+                    var unused =
+                            clients.cluster
+                                    .machine(leader)
+                                    .running()
+                                    .orElseThrow()
+                                    .member()
+                                    .drain();
+                    time.runFor(500);
+                    consumer.waitMillis = 1_500;
+                    Future<?> waiting = consumer.poll();
+                    time.runFor(200);
+
+                    clients.insist(new Command.Roll(TOPIC));
+                    assertThat(group.leader()).isNotEqualTo(leader);
+                    clients.await(group.produce(1));
+                    clients.await(waiting);
+
+                    assertThat(group.delivered).isEmpty();
+                    finish(clients, consumer::poll);
+                    assertThat(group.delivered).hasSize(1);
+                    group.disconnect();
+                });
+    }
+
     /** A lock lasts 30 seconds, and the holder renews it after 20. */
     @Test
     void renewalKeepsARecordForAnotherLockDuration() {

@@ -2,38 +2,131 @@ package io.walrus.node.segment;
 
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Scheduler;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
- * The partitions that this node keeps leading at rollovers and during rebalancing. Kafka's share
- * consumers drop their acknowledgements when they see another leader. A node that fails, drains or
- * runs out of space still hands the partitions over. Thread-safe.
+ * The partitions that have share consumers on this node. Kafka's share consumers drop their
+ * acknowledgements when they see another leader, so these partitions stay here at rollovers, and
+ * rebalancing moves them only while no consumer holds a record. A node that fails, drains or runs
+ * out of space still hands them over at once.
+ *
+ * <p>Thread-safe. The lock guards the pins, the postponed moves and the version, and is never held
+ * during a call to a {@link Pin}.
  */
 public final class LeaderPins {
-    private final Map<Long, Integer> countsById = new ConcurrentHashMap<>();
-    private final AtomicLong releases = new AtomicLong();
-
-    /** Pins a partition until each such call has had its {@link #release}. */
-    public void pin(StoredTopic partition) {
-        countsById.merge(partition.id(), 1, Integer::sum);
+    /** One consumer's use of a partition. */
+    public interface Pin {
+        /**
+         * Returns whether the consumer holds records or may be about to. A false result must stay
+         * valid while the partition {@linkplain LeaderPins#isPaused is paused}.
+         */
+        boolean isBusy(long nowNanos);
     }
 
-    public void release(StoredTopic partition) {
-        if (countsById.computeIfPresent(
-                        partition.id(), (id, count) -> count == 1 ? null : count - 1)
-                == null) {
-            releases.incrementAndGet();
+    private static final long CHECK_MILLIS = 50;
+
+    /** How long a move waits for acknowledgements, while the other consumers get no records. */
+    private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+
+    /** Deliveries resume after this time even if the handover is stuck. */
+    private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);
+
+    /**
+     * With this delay between attempts, a slow consumer costs the others under 8% of their time.
+     */
+    private static final long RETRY_MILLIS = 60_000;
+
+    private final Map<Long, Set<Pin>> pinsById = new HashMap<>();
+    private final Set<Long> postponedIds = new HashSet<>();
+    private final Map<Long, Long> pausedNanosById = new ConcurrentHashMap<>();
+    private long version;
+
+    /** Pins a partition until each of its pins has been released. */
+    public synchronized void pin(StoredTopic partition, Pin pin) {
+        pinsById.computeIfAbsent(partition.id(), id -> new HashSet<>()).add(pin);
+    }
+
+    public synchronized void release(StoredTopic partition, Pin pin) {
+        Set<Pin> pins = pinsById.get(partition.id());
+        if (pins != null && pins.remove(pin) && pins.isEmpty()) {
+            pinsById.remove(partition.id());
+            allowMove(partition);
         }
     }
 
-    public boolean isPinned(TopicMetadata partition) {
-        return countsById.containsKey(partition.id());
+    public synchronized boolean isPinned(TopicMetadata partition) {
+        return pinsById.containsKey(partition.id());
+    }
+
+    /** Returns whether the partition's consumers have recently been too slow for a move. */
+    public synchronized boolean isMovePostponed(TopicMetadata partition) {
+        return postponedIds.contains(partition.id());
     }
 
     /** Changes whenever a partition becomes free to move. */
-    public long version() {
-        return releases.get();
+    public synchronized long version() {
+        return version;
+    }
+
+    /** Returns whether share consumers must get no records, because the partition is moving. */
+    public boolean isPaused(StoredTopic partition, long nowNanos) {
+        Long pausedNanos = pausedNanosById.get(partition.id());
+        return pausedNanos != null && nowNanos - pausedNanos < PAUSE_NANOS_MAX;
+    }
+
+    /**
+     * Pauses a partition's deliveries, and moves it once no consumer holds a record. If that takes
+     * too long, it completes without the move. Calls for one partition must not overlap.
+     *
+     * @param move completes when this node's metadata shows the next leader
+     */
+    public CompletionStage<Void> moveWhenIdle(
+            StoredTopic partition, Scheduler scheduler, Supplier<CompletionStage<Void>> move) {
+        long pausedNanos = scheduler.nanoTime();
+        pausedNanosById.put(partition.id(), pausedNanos);
+        return awaitIdle(partition, scheduler, pausedNanos)
+                .thenCompose(isIdle -> isIdle ? move.get() : postponeMove(partition, scheduler))
+                .whenComplete((done, failure) -> pausedNanosById.remove(partition.id()));
+    }
+
+    private CompletionStage<Boolean> awaitIdle(
+            StoredTopic partition, Scheduler scheduler, long pausedNanos) {
+        long nowNanos = scheduler.nanoTime();
+        if (nowNanos - pausedNanos >= WAIT_NANOS_MAX) {
+            return CompletableFuture.completedStage(false);
+        }
+        if (pinsOf(partition).stream().noneMatch(pin -> pin.isBusy(nowNanos))) {
+            return CompletableFuture.completedStage(true);
+        }
+        return scheduler
+                .delay(CHECK_MILLIS)
+                .thenCompose(waited -> awaitIdle(partition, scheduler, pausedNanos));
+    }
+
+    private synchronized List<Pin> pinsOf(StoredTopic partition) {
+        return List.copyOf(pinsById.getOrDefault(partition.id(), Set.of()));
+    }
+
+    private synchronized CompletionStage<Void> postponeMove(
+            StoredTopic partition, Scheduler scheduler) {
+        postponedIds.add(partition.id());
+        var unused = scheduler.delay(RETRY_MILLIS).thenRun(() -> allowMove(partition));
+        return CompletableFuture.completedStage(null);
+    }
+
+    private synchronized void allowMove(StoredTopic partition) {
+        if (postponedIds.remove(partition.id())) {
+            version++;
+        }
     }
 }

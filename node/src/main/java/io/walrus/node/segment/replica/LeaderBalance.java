@@ -8,6 +8,7 @@ import io.walrus.metadata.TopicLeaders;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.Zones;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.LeaderPins;
 import io.walrus.node.storage.format.StoredSegment;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -25,7 +26,7 @@ import java.util.stream.Collectors;
 /**
  * Decides which open segments one node hands over: as many as it takes for all nodes to lead about
  * the same number of partitions, of each topic and of the whole cluster, and those whose replicas
- * could span more zones. Pure.
+ * could span more zones. It changes nothing.
  */
 final class LeaderBalance {
     /** An open segment, and the node that should lead the topic next. */
@@ -39,7 +40,7 @@ final class LeaderBalance {
     private final Set<Integer> live;
     private final List<Integer> candidates;
     private final Predicate<StoredSegment> hasWriter;
-    private final Predicate<TopicMetadata> isPinned;
+    private final LeaderPins pins;
 
     /** The partitions that this node leads and may hand over. */
     private final List<TopicMetadata> led;
@@ -52,7 +53,6 @@ final class LeaderBalance {
      *
      * @param hasWriter whether the segment's writer is open on this node
      * @param isProtected whether the partition must stay where it is
-     * @param isPinned whether it must keep its leader, although its other replicas may change
      */
     LeaderBalance(
             ClusterMetadata view,
@@ -60,13 +60,13 @@ final class LeaderBalance {
             Set<Integer> live,
             Predicate<StoredSegment> hasWriter,
             Predicate<TopicMetadata> isProtected,
-            Predicate<TopicMetadata> isPinned) {
+            LeaderPins pins) {
         this.view = view;
         this.self = self.nodeId();
         this.live = live;
         this.candidates = ReplicaPlacement.best(view, List.of(), live);
         this.hasWriter = hasWriter;
-        this.isPinned = isPinned;
+        this.pins = pins;
         this.led =
                 view.topics().values().stream()
                         .filter(topic -> topic.openSegment().filter(self::opened).isPresent())
@@ -111,7 +111,7 @@ final class LeaderBalance {
         }
         return led.stream()
                 .filter(TopicLeaders::appliesTo)
-                .filter(isPinned.negate())
+                .filter(topic -> !pins.isMovePostponed(topic))
                 .sorted(
                         Comparator.comparing(TopicMetadata::topicName)
                                 .thenComparingInt(TopicMetadata::partition))
@@ -131,18 +131,23 @@ final class LeaderBalance {
     /**
      * Chooses partitions for the {@link #successors}, without making a topic uneven. Idle ones go
      * first, because no client notices their handover, and then those that have been here longest.
+     * Pinned ones go last, because their consumers have to pause.
      *
      * <p>Busy partitions are only passing through, so they are neither moved nor counted as a
      * surplus. Otherwise, a node would send each of them back as soon as it arrives.
      */
     List<Handover> acrossTopics(List<Integer> successors, long nowMillis) {
         List<TopicMetadata> resting = new ArrayList<>();
+        List<TopicMetadata> pinned = new ArrayList<>();
         int surplus = successors.size();
         for (TopicMetadata topic : led) {
-            if (topic.isInternal() || isPinned.test(topic)) {
+            if (topic.isInternal() || pins.isMovePostponed(topic)) {
                 continue;
             }
-            if (isWritten(topic) && Math.abs(nowMillis - arrivalMillis(topic)) < BUSY_MILLIS) {
+            if (pins.isPinned(topic)) {
+                pinned.add(topic);
+            } else if (isWritten(topic)
+                    && Math.abs(nowMillis - arrivalMillis(topic)) < BUSY_MILLIS) {
                 surplus--;
             } else {
                 resting.add(topic);
@@ -159,6 +164,7 @@ final class LeaderBalance {
                         .collect(Collectors.partitioningBy(this::isWritten));
         List<TopicMetadata> ordered = new ArrayList<>(byUse.get(false));
         ordered.addAll(byUse.get(true));
+        ordered.addAll(pinned);
         Map<String, Handover> byTopic = new LinkedHashMap<>();
         for (TopicMetadata topic : ordered) {
             Optional<Integer> successor = successorFor(topic, owed.keySet());
@@ -200,7 +206,7 @@ final class LeaderBalance {
                 .orElse(0L);
     }
 
-    private static StoredSegment openOf(TopicMetadata topic) {
+    static StoredSegment openOf(TopicMetadata topic) {
         return StoredSegment.of(topic, topic.lastSegment().number());
     }
 

@@ -10,6 +10,7 @@ import io.walrus.node.segment.Rollover;
 import io.walrus.node.segment.replica.LeaderBalance.Handover;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Scheduler;
@@ -20,6 +21,7 @@ import io.walrus.report.RebalanceReport;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -295,7 +297,7 @@ public final class Rebalancer implements MaintainedPart {
                 live,
                 store.writers()::wasOpened,
                 initial::protects,
-                rollover.pins()::isPinned);
+                rollover.pins());
     }
 
     private CompletionStage<?> handOver(List<Handover> handovers) {
@@ -304,9 +306,27 @@ public final class Rebalancer implements MaintainedPart {
 
     /** Rollover logs and retries its own failures. */
     private CompletionStage<Void> handOver(Handover one) {
-        return rollover.handOver(one.segment(), one.successor())
-                .thenRun(() -> leaderTransfers.add(one.successor() == self.nodeId() ? 0 : 1))
-                .exceptionally(failure -> null);
+        CompletionStage<Void> ended =
+                one.successor() == self.nodeId()
+                        ? rollover.handOver(one.segment(), one.successor())
+                        : rollover.pins()
+                                .moveWhenIdle(
+                                        one.segment().topic(), scheduler, () -> transfer(one));
+        return ended.exceptionally(failure -> null);
+    }
+
+    /** The partition may have rolled over while its share consumers finished their records. */
+    private CompletionStage<Void> transfer(Handover one) {
+        StoredTopic partition = one.segment().topic();
+        Optional<StoredSegment> open =
+                metadata.view()
+                        .topic(partition.name())
+                        .filter(now -> now.id() == partition.id() && self.opened(now.lastSegment()))
+                        .map(LeaderBalance::openOf);
+        return open.isEmpty() || isStopped
+                ? CompletableFuture.completedStage(null)
+                : rollover.handOver(open.get(), one.successor())
+                        .thenRun(leaderTransfers::increment);
     }
 
     private CompletionStage<?> runBatch() {

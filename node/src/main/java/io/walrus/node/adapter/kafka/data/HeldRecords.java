@@ -53,6 +53,10 @@ final class HeldRecords {
         return remove(0, Long.MAX_VALUE);
     }
 
+    boolean hasUnexpired(long nowNanos) {
+        return runs.values().stream().anyMatch(run -> nowNanos - run.deadlineNanos() <= 0);
+    }
+
     void removeExpired(long nowNanos) {
         runs.values().removeIf(run -> nowNanos - run.deadlineNanos() > 0);
         count = runs.values().stream().mapToInt(Held::count).sum();

@@ -181,7 +181,7 @@ final class ShareAcknowledgements {
                             if (type == RENEW) {
                                 session.restore(key, renewed(some));
                             } else {
-                                session.release(some);
+                                session.release(key, some);
                             }
                             return late.isEmpty()
                                     ? ApiError.NONE

@@ -198,8 +198,8 @@ final class ShareFetch {
     }
 
     /**
-     * Leaves out a partition that has no queue, or whose offsets are unknown until a segment is
-     * sealed.
+     * Leaves out a partition that has no queue, that is moving, or whose offsets are unknown until
+     * a segment is sealed.
      */
     private Optional<Source> sourceOf(Partitions partitions, PartitionId key) {
         TopicMetadata partition;
@@ -209,8 +209,7 @@ final class ShareFetch {
             fail(key, ApiError.fromThrowable(refused));
             return Optional.empty();
         }
-        // Only the leader can pin the partition. This consumer has no acknowledgements to drop.
-        if (!session.holdsAny(key) && partitions.isLedByOtherBroker(partition)) {
+        if (mustRedirect(partitions, key, partition)) {
             fail(key, new ApiError(Errors.NOT_LEADER_OR_FOLLOWER));
             return Optional.empty();
         }
@@ -218,7 +217,22 @@ final class ShareFetch {
                 WorkQueue.find(services.metadata().view(), partition, session.group());
         queue.ifPresent(found -> session.use(key, found));
         return queue.filter(found -> TopicOffsets.firstSealing(partition).isEmpty())
+                .filter(found -> !isPaused(found))
                 .map(found -> new Source(key, partition, found));
+    }
+
+    /**
+     * Only the leader can pin a partition, but a redirected consumer drops its acknowledgements.
+     */
+    private boolean mustRedirect(Partitions partitions, PartitionId key, TopicMetadata partition) {
+        return partitions.isLedByOtherBroker(partition)
+                && !session.holdsAny(key, services.scheduler().nanoTime());
+    }
+
+    private boolean isPaused(WorkQueue queue) {
+        return services.plane()
+                .leaderPins()
+                .isPaused(queue.partition(), services.scheduler().nanoTime());
     }
 
     private CompletionStage<Boolean> await(
@@ -266,12 +280,32 @@ final class ShareFetch {
                         settings.heldMax(),
                         services.scheduler().nanoTime());
         if (reserved == 0) {
-            return Refusals.failed(ErrorCode.AT_LIMIT, "the consumer holds too many records");
+            return Refusals.failed(ErrorCode.AT_LIMIT, "the consumer cannot take more records now");
+        }
+        // This check follows the reservation, which keeps rebalancing from starting a move.
+        if (hasMoved(source)) {
+            return redirect(source, reserved);
         }
         return queues.take(source.queue(), optionsFor(source, portion, reserved), requester)
                 .whenComplete(
                         (taken, failure) ->
                                 deliver(source, failure == null ? taken : List.of(), reserved));
+    }
+
+    private boolean hasMoved(Source source) {
+        return services.metadata()
+                .view()
+                .topic(source.partition().name())
+                .filter(now -> mustRedirect(new Partitions(services, request), source.key(), now))
+                .isPresent();
+    }
+
+    /** Frees the reservation, ends the request, and leaves the records to the next in line. */
+    private CompletionStage<List<Buffer>> redirect(Source source, int reserved) {
+        deliver(source, List.of(), reserved);
+        fail(source.key(), new ApiError(Errors.NOT_LEADER_OR_FOLLOWER));
+        hasNews.complete(null);
+        return Refusals.failed(ErrorCode.AT_LIMIT, "the partition has another leader");
     }
 
     private TakeOptions optionsFor(Source source, Portion portion, int reserved) {

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * record that it holds. The queue's coordinator decides who holds a record; a session only
  * translates Kafka's offsets.
  *
- * <p>Any thread may call. The lock guards all mutable fields, and is taken before that of {@link
- * ShareMemory}.
+ * <p>Any thread may call. The lock guards all mutable fields, and is taken before those of {@link
+ * ShareMemory} and {@link LeaderPins}.
  */
 final class ShareSession {
     private static final int SESSION_BYTES = 1_024;
@@ -41,10 +41,20 @@ final class ShareSession {
         }
     }
 
-    private static final class Source {
+    private final class Source implements LeaderPins.Pin {
         final HeldRecords held = new HeldRecords();
         @Nullable WorkQueue queue;
         boolean isFetched = true;
+
+        /** The records that are reserved for a take, or whose acknowledgement is being stored. */
+        int inFlight;
+
+        @Override
+        public boolean isBusy(long nowNanos) {
+            synchronized (ShareSession.this) {
+                return inFlight > 0 || held.hasUnexpired(nowNanos);
+            }
+        }
     }
 
     private final String group;
@@ -113,7 +123,7 @@ final class ShareSession {
                 continue;
             }
             dropExpired(source, nowNanos);
-            if (source.held.count() == 0) {
+            if (source.held.count() == 0 && source.inFlight == 0) {
                 useQueue(source, null);
                 discharge(PARTITION_BYTES);
                 all.remove();
@@ -132,11 +142,11 @@ final class ShareSession {
     }
 
     private void useQueue(Source source, @Nullable WorkQueue queue) {
-        if (queue != null) {
-            pins.pin(queue.partition());
-        }
         if (source.queue != null) {
-            pins.release(source.queue.partition());
+            pins.release(source.queue.partition(), source);
+        }
+        if (queue != null) {
+            pins.pin(queue.partition(), source);
         }
         source.queue = queue;
         discharge((long) RECORD_BYTES * Held.countOf(source.held.removeAll()));
@@ -144,13 +154,21 @@ final class ShareSession {
 
     /**
      * Reserves room for some records, and returns for how many. The caller passes that number to
-     * {@link #hold}. Records whose hold has expired make room if necessary.
+     * {@link #hold}. Records whose hold has expired make room if necessary. A partition that is
+     * moving to another leader gets no room.
      */
     synchronized int reserve(PartitionId key, int wanted, int heldMax, long nowNanos) {
         Source source = sources.get(key);
-        if (source == null) {
+        if (source == null
+                || (source.queue != null && pins.isPaused(source.queue.partition(), nowNanos))) {
             return 0;
         }
+        int reserved = chargeRecords(source, wanted, heldMax, nowNanos);
+        source.inFlight += reserved;
+        return reserved;
+    }
+
+    private int chargeRecords(Source source, int wanted, int heldMax, long nowNanos) {
         if (source.held.count() + wanted <= heldMax && tryCharge((long) RECORD_BYTES * wanted)) {
             return wanted;
         }
@@ -178,6 +196,7 @@ final class ShareSession {
      */
     private boolean keep(
             PartitionId key, Holding some, int reserved, BiConsumer<HeldRecords, Held> add) {
+        endInFlight(key, reserved);
         Source source = sources.get(key);
         if (source == null || !some.queue().equals(source.queue)) {
             discharge((long) RECORD_BYTES * reserved);
@@ -211,6 +230,7 @@ final class ShareSession {
                                 .formatted(count, range.first(), range.last()));
             }
         }
+        source.inFlight += Held.countOf(records);
         return new Holding(source.queue, records);
     }
 
@@ -223,13 +243,21 @@ final class ShareSession {
     }
 
     /** Frees the memory of removed records that the consumer no longer holds. */
-    synchronized void release(Holding removed) {
+    synchronized void release(PartitionId key, Holding removed) {
+        endInFlight(key, removed.count());
         discharge((long) RECORD_BYTES * removed.count());
     }
 
-    synchronized boolean holdsAny(PartitionId key) {
+    private void endInFlight(PartitionId key, int count) {
         Source source = sources.get(key);
-        return source != null && source.held.count() > 0;
+        if (source != null) {
+            source.inFlight -= count;
+        }
+    }
+
+    synchronized boolean holdsAny(PartitionId key, long nowNanos) {
+        Source source = sources.get(key);
+        return source != null && source.held.hasUnexpired(nowNanos);
     }
 
     synchronized boolean isClosed() {

@@ -8,10 +8,12 @@ import io.walrus.node.adapter.kafka.data.ShareSession.PartitionId;
 import io.walrus.node.operation.plane.WorkQueue;
 import io.walrus.node.segment.LeaderPins;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.ManualScheduler;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.Shares;
 import io.walrus.protocol.Receipt;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
@@ -23,6 +25,8 @@ final class ShareSessionTest {
 
     private final MemoryBudget readAhead = new MemoryBudget(1 << 20);
     private final ShareMemory memory = new ShareMemory(readAhead);
+    private final LeaderPins pins = new LeaderPins();
+    private final ManualScheduler scheduler = new ManualScheduler();
     private final ShareSession session = open();
 
     @Test
@@ -69,8 +73,45 @@ final class ShareSessionTest {
                         new Receipt(1, 4, 1));
     }
 
+    @Test
+    void moveWaitsForATakeInFlight() {
+        int reserved = session.reserve(KEY, 5, 100, 0);
+
+        assertMoveWaitsFor(() -> session.hold(KEY, new Holding(QUEUE, List.of()), reserved));
+    }
+
+    @Test
+    void moveWaitsForAnAcknowledgementInFlight() {
+        deliver(0, 4, 1);
+        Holding storing = session.remove(KEY, List.of(accepting(0, 4)));
+
+        assertMoveWaitsFor(() -> session.release(KEY, storing));
+    }
+
+    @Test
+    void stuckMovePausesDeliveriesForALimitedTime() {
+        var unused = pins.moveWhenIdle(QUEUE.partition(), scheduler, CompletableFuture::new);
+        assertThat(session.reserve(KEY, 1, 100, scheduler.nanoTime())).isZero();
+
+        scheduler.advance(15_000);
+
+        assertThat(session.reserve(KEY, 1, 100, scheduler.nanoTime())).isOne();
+    }
+
+    private void assertMoveWaitsFor(Runnable finish) {
+        var moved =
+                pins.moveWhenIdle(
+                        QUEUE.partition(), scheduler, () -> CompletableFuture.completedStage(null));
+        scheduler.advance(1_000);
+        assertThat(moved).isNotDone();
+
+        finish.run();
+        scheduler.advance(100);
+        assertThat(moved).isCompleted();
+    }
+
     private ShareSession open() {
-        var opened = new ShareSession("workers", Shares.EXEMPT, memory, new LeaderPins());
+        var opened = new ShareSession("workers", Shares.EXEMPT, memory, pins);
         opened.add(KEY);
         opened.use(KEY, QUEUE);
         return opened;
