@@ -60,7 +60,6 @@ import java.util.function.Supplier;
 public final class WalrusNode {
 
     private static final System.Logger LOG = System.getLogger(WalrusNode.class.getName());
-    private static final long TRANSFER_MILLIS_MAX = 3_000;
 
     private enum Life {
         NEW,
@@ -144,9 +143,10 @@ public final class WalrusNode {
     }
 
     /**
-     * Stops the node. It first hands its topics over to other live nodes, which takes at most three
-     * seconds. It then rejects new requests, finishes those in progress and releases its resources.
-     * This method may be called more than once; each future completes when the node has stopped.
+     * Stops the node. It first hands its topics over to other live nodes, for at most 18 seconds,
+     * or until no topic has moved for three seconds. It then rejects new requests, finishes those
+     * in progress and releases its resources. This method may be called more than once; each future
+     * completes when the node has stopped.
      *
      * <p>The node stops in the same way when the verticle that started it is undeployed, or when
      * Vert.x is closed.
@@ -157,7 +157,7 @@ public final class WalrusNode {
         return stopOnce(
                 () ->
                         Future.<Void>succeededFuture()
-                                .compose(begun -> wiring.transferLeadership(TRANSFER_MILLIS_MAX))
+                                .compose(begun -> wiring.transferLeadership())
                                 .eventually(wiring::stop));
     }
 

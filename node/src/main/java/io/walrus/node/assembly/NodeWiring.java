@@ -580,16 +580,16 @@ public final class NodeWiring {
 
     /**
      * Gives what this node leads to others, so that its end is a pause for writers and not a
-     * failover; at most so long, and whatever comes of it.
+     * failover. The future succeeds even if the handover fails or stalls.
      */
-    public Future<Void> transferLeadership(long millisMax) {
+    public Future<Void> transferLeadership() {
         if (membership == null) {
             return Future.succeededFuture();
         }
         // A handover stores a topic's cursor too, but there may be no node to hand over to.
         Future<Void> cursorsStored = storeCursors();
         return Future.fromCompletionStage(
-                        membership.transferLeadership(millisMax), vertx.getOrCreateContext())
+                        membership.transferBeforeStop(), vertx.getOrCreateContext())
                 .eventually(() -> cursorsStored)
                 .otherwiseEmpty();
     }

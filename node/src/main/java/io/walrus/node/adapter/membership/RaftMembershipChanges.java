@@ -89,8 +89,8 @@ public final class RaftMembershipChanges implements MembershipChanges {
 
     @Override
     public CompletionStage<Reply> drain() {
-        return transferLeadership(DRAIN_MILLIS_MAX)
-                .thenCompose(drained -> leadsNoTopic() ? done(Reply.ok()) : keptAll())
+        return within(DRAIN_MILLIS_MAX, transferLeadership())
+                .thenCompose(drained -> ledCount() == 0 ? done(Reply.ok()) : keptAll())
                 .exceptionally(failure -> stillDraining(Failures.causeOf(failure)));
     }
 
@@ -126,21 +126,24 @@ public final class RaftMembershipChanges implements MembershipChanges {
         return CompletableFuture.completedStage(reply);
     }
 
-    /**
-     * Completes when this node leads nothing, neither topics nor the metadata, or nobody else
-     * lives; fails when that takes too long, and goes on.
-     */
-    public CompletionStage<Void> transferLeadership(long millisMax) {
+    /** Hands over what this node leads, and waits for as long as {@link HandoverWait} allows. */
+    public CompletionStage<Void> transferBeforeStop() {
+        SystemScheduler timer = newTimer();
+        CompletionStage<Void> expiry = HandoverWait.expiry(timer, this::ledCount);
+        return ours(expiry.acceptEither(transferLeadership(), ended -> {}))
+                .whenComplete((ended, failure) -> timer.close());
+    }
+
+    /** Completes when this node leads neither topics nor the metadata, or no other node is live. */
+    private CompletionStage<Void> transferLeadership() {
         CompletionStage<Void> agreement =
                 ours(parts.drain().request())
                         .thenCompose(agreed -> await(this::hasSuccessor, AGREED_MILLIS_MAX));
-        return within(
-                millisMax,
-                within(AGREED_MILLIS_MAX, agreement)
-                        .exceptionally(late -> null)
-                        .thenCompose(agreed -> ours(parts.transfer().begin()))
-                        .thenCompose(given -> transferMetadataLeadership())
-                        .thenCompose(given -> ours(parts.transfer().begin())));
+        return within(AGREED_MILLIS_MAX, agreement)
+                .exceptionally(late -> null)
+                .thenCompose(agreed -> ours(parts.transfer().begin()))
+                .thenCompose(given -> transferMetadataLeadership())
+                .thenCompose(given -> ours(parts.transfer().begin()));
     }
 
     /**
@@ -171,8 +174,8 @@ public final class RaftMembershipChanges implements MembershipChanges {
                 .exceptionally(failure -> null);
     }
 
-    private boolean leadsNoTopic() {
-        return parts.transfer().ledHere(metadata.view()).isEmpty();
+    private int ledCount() {
+        return parts.transfer().ledHere(metadata.view()).size();
     }
 
     private boolean leadsMetadata() {
@@ -437,8 +440,12 @@ public final class RaftMembershipChanges implements MembershipChanges {
     }
 
     /** The node's scheduler may have stopped, and the JDK's timer would leave a thread behind. */
+    private SystemScheduler newTimer() {
+        return new SystemScheduler("walrus-membership-" + nodeId);
+    }
+
     private <T> CompletionStage<T> within(long millisMax, CompletionStage<T> stage) {
-        var timer = new SystemScheduler("walrus-membership-" + nodeId);
+        SystemScheduler timer = newTimer();
         return ours(timer.within(millisMax, stage, TimeoutException::new))
                 .whenComplete((value, failure) -> timer.close());
     }
