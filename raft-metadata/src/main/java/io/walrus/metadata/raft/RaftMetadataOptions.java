@@ -279,7 +279,7 @@ public final class RaftMetadataOptions {
 
     /**
      * Sets how long members wait without hearing from the metadata leader before they elect a new
-     * one. The default is 500 ms.
+     * one. The default is 500 ms. An election that has begun waits longer for slow disks.
      */
     public RaftMetadataOptions electionTimeoutMillis(int value) {
         electionTimeoutMillis = value;

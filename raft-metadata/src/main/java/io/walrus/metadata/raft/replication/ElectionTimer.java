@@ -1,12 +1,12 @@
 package io.walrus.metadata.raft.replication;
 
-import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.util.RepeatedTimer;
 import com.alipay.sofa.jraft.util.Utils;
 import java.lang.reflect.Field;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Has a member notice that its leader is gone. Two gaps of the library, each of which can leave a
@@ -23,24 +23,27 @@ import java.lang.reflect.Field;
  *
  * <p>By reflection, because the library does both only in a new term, and a new term for each of
  * these nodes would stop the leader.
+ *
+ * <p>It also applies {@link ElectionWaits}. The library's {@code resetElectionTimeoutMs} would slow
+ * the heartbeats, and does not change how long a candidate waits.
  */
 final class ElectionTimer {
     private final NodeImpl node;
     private final RepeatedTimer timer;
+    private final RepeatedTimer voteTimer;
     private final Field lastLeaderMillis;
+    private final ElectionWaits waits;
+    private final AtomicBoolean isOpposed = new AtomicBoolean();
 
-    private ElectionTimer(NodeImpl node, RepeatedTimer timer, Field lastLeaderMillis) {
+    /** The node must be initialized. */
+    ElectionTimer(NodeImpl node) {
         this.node = node;
-        this.timer = timer;
-        this.lastLeaderMillis = lastLeaderMillis;
-    }
-
-    static ElectionTimer of(Node node) {
+        this.waits = new ElectionWaits(node.getOptions().getElectionTimeoutMs());
         try {
-            Field lastLeaderMillis = fieldOfNode("lastLeaderTimestamp");
+            lastLeaderMillis = fieldOfNode("lastLeaderTimestamp");
             lastLeaderMillis.getLong(node);
-            var timer = (RepeatedTimer) fieldOfNode("electionTimer").get(node);
-            return new ElectionTimer((NodeImpl) node, timer, lastLeaderMillis);
+            timer = (RepeatedTimer) fieldOfNode("electionTimer").get(node);
+            voteTimer = (RepeatedTimer) fieldOfNode("voteTimer").get(node);
         } catch (ReflectiveOperationException e) {
             throw unknownRelease(e);
         }
@@ -70,10 +73,42 @@ final class ElectionTimer {
         }
     }
 
+    void leaderKnown() {
+        waits.leaderKnown();
+    }
+
+    /** Call this before the node may become a candidate, since its timer starts before its sync. */
+    void prepareCandidacy() {
+        if (node.getNodeState() == State.STATE_FOLLOWER) {
+            isOpposed.set(false);
+            voteTimer.reset(waits.unopposedMillis());
+        }
+    }
+
+    /** A voter has refused its vote in the current term, or wants to begin the next one. */
+    void opposed() {
+        if (node.getNodeState() == State.STATE_CANDIDATE && !isOpposed.getAndSet(true)) {
+            voteTimer.reset(waits.opposedMillis());
+        }
+    }
+
+    /**
+     * The library counts a voter's timeout from before its write, so a slow voter would oppose its
+     * own candidate at once. The first message from a leader cancels the delay that is set here.
+     */
+    void voteStored(long term, long tookMillis) {
+        waits.stored(term, tookMillis);
+        try {
+            lastLeaderMillis.setLong(node, Utils.monotonicMs() + waits.voterDelayMillis());
+        } catch (IllegalAccessException e) {
+            throw unknownRelease(e);
+        }
+    }
+
     private void expectLeaderFromNow() {
         try {
             long now = Utils.monotonicMs();
-            if (lastLeaderMillis.getLong(node) > now) {
+            if (lastLeaderMillis.getLong(node) > now + waits.unopposedMillis()) {
                 lastLeaderMillis.setLong(node, now);
             }
         } catch (IllegalAccessException e) {

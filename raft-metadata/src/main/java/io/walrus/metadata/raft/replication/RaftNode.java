@@ -123,7 +123,7 @@ public final class RaftNode {
             throw new MetadataStartException(
                     "the replicated log of " + identity.raftAddress() + " could not be started");
         }
-        electionTimer = ElectionTimer.of(node);
+        electionTimer = node.attachElectionTimer();
     }
 
     /** Passes on the registrations in this member's log, applied or not; blocking. */
@@ -179,6 +179,9 @@ public final class RaftNode {
     /** Once a heartbeat period, after the start. */
     public void keepElectionTimer() {
         readMembers().ifPresent(electionTimer::keepRunning);
+        if (leaderName().isPresent()) {
+            electionTimer.leaderKnown();
+        }
     }
 
     public boolean isLeader() {

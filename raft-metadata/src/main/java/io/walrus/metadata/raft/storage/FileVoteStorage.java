@@ -8,11 +8,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * Term and vote on disk: durable before the library may answer with them. One line of text with its
- * checksum.
+ * checksum, padded with spaces to one sector so that {@link SectorWriter} can overwrite it.
  *
  * <p>Called under the library's own lock. Blocking. A failed write is final: this member must not
  * vote again before it is reopened. On a full disk the file that was kept in reserve for that makes
@@ -37,9 +39,10 @@ public final class FileVoteStorage implements RaftMetaStorage {
     private boolean failed;
     private volatile boolean hasGivenUp;
     private volatile boolean isWriting;
+    private volatile LongConsumer onStored = millis -> {};
 
     public FileVoteStorage(Path file, Consumer<Throwable> onFailure) {
-        this(file, DurableFile::replace, onFailure);
+        this(file, new SectorWriter(), onFailure);
     }
 
     public FileVoteStorage(Path file, Replacement replacement, Consumer<Throwable> onFailure) {
@@ -55,6 +58,8 @@ public final class FileVoteStorage implements RaftMetaStorage {
             Files.createDirectories(file.getParent());
             if (Files.exists(file)) {
                 load();
+                // The previous process may have died between its write and its sync.
+                DurableFile.force(file);
             }
             keepReserve();
             return true;
@@ -71,6 +76,11 @@ public final class FileVoteStorage implements RaftMetaStorage {
     /** A vote that waits for room is refused: the member stops. Any thread. */
     public void giveUp() {
         hasGivenUp = true;
+    }
+
+    /** Reports the milliseconds that each write took, while the library still holds its lock. */
+    public void onStored(LongConsumer listener) {
+        onStored = listener;
     }
 
     /** Whether a write is in progress, during which the library holds its lock. Any thread. */
@@ -104,6 +114,7 @@ public final class FileVoteStorage implements RaftMetaStorage {
         if (failed) {
             return false;
         }
+        long startNanos = System.nanoTime();
         isWriting = true;
         try {
             replaceWhenThereIsRoom(encode(newTerm, peer));
@@ -116,6 +127,7 @@ public final class FileVoteStorage implements RaftMetaStorage {
         }
         term = newTerm;
         votedFor = peer;
+        onStored.accept(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
         return true;
     }
 
@@ -127,7 +139,8 @@ public final class FileVoteStorage implements RaftMetaStorage {
     private static byte[] encode(long term, PeerId peer) {
         String line = FORMAT + " " + term + " " + (peer.isEmpty() ? "-" : peer.toString());
         String checked = line + " " + checksum(line.getBytes(StandardCharsets.UTF_8)) + "\n";
-        return checked.getBytes(StandardCharsets.UTF_8);
+        String padding = " ".repeat(Math.max(0, SectorWriter.SECTOR_BYTES - checked.length()));
+        return (checked + padding).getBytes(StandardCharsets.UTF_8);
     }
 
     private void replaceWhenThereIsRoom(byte[] content) throws IOException {

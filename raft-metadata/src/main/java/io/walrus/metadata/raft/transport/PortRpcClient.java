@@ -10,6 +10,7 @@ import com.alipay.sofa.jraft.rpc.InvokeContext;
 import com.alipay.sofa.jraft.rpc.RpcClient;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Message;
 import java.util.concurrent.CompletableFuture;
@@ -23,6 +24,9 @@ import java.util.concurrent.TimeoutException;
  * <p>Called on the library's threads, often under its locks: nothing here connects synchronously.
  */
 public final class PortRpcClient implements RpcClient {
+    /** How long to wait for a reply that follows several syncs of up to two seconds each. */
+    public static final int SYNCED_REPLY_MILLIS = 12_000;
+
     private ReplicatorGroup replicators;
     private MemberPort port;
     private CommitNotices notices;
@@ -100,7 +104,13 @@ public final class PortRpcClient implements RpcClient {
                 SnapshotUri.raftName(to),
                 message.getClass().getName(),
                 message.toByteArray(),
-                timeoutMillis);
+                needsSync(message) ? Math.max(timeoutMillis, SYNCED_REPLY_MILLIS) : timeoutMillis);
+    }
+
+    /** Heartbeats and pre-votes keep their short timeouts, and so detect a dead connection. */
+    private static boolean needsSync(Message request) {
+        return (request instanceof RequestVoteRequest vote && !vote.getPreVote())
+                || (request instanceof AppendEntriesRequest append && append.getEntriesCount() > 0);
     }
 
     private void noteAppend(Endpoint endpoint, Message request, Message response) {
