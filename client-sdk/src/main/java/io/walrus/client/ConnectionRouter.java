@@ -39,6 +39,7 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
                     Verb.TXSTATE);
 
     private final TcpTransport.Shared shared;
+    private final NodeFailover failover;
     private final WalrusClientOptions options;
     private final Set<Verb> urgent;
     private final TcpTransport main;
@@ -56,16 +57,19 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
         var login = new ClientLogin(eventLoop, options, System::nanoTime);
         // If appends keep their order with other requests, only EXTEND may overtake them.
         Set<Verb> urgent = options.isStoredOnce() ? URGENT : Set.of(Verb.EXTEND);
-        return new ConnectionRouter(new TcpTransport.Shared(eventLoop, login), options, 0, urgent);
+        var shared = new TcpTransport.Shared(eventLoop, login);
+        return new ConnectionRouter(shared, new NodeFailover(shared, options), options, 0, urgent);
     }
 
     private ConnectionRouter(
             TcpTransport.Shared shared,
+            NodeFailover failover,
             WalrusClientOptions options,
             int addressIndex,
             Set<Verb> urgent) {
         Context context = shared.context();
         this.shared = shared;
+        this.failover = failover;
         this.options = options;
         this.urgent = urgent;
         this.main = new TcpTransport(shared, options, addressIndex, this);
@@ -73,8 +77,7 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
                 new ThrottleProbe(context, this::connectProbe, main::isBusy, this::onThrottled);
         this.coldReads = new ColdReads(this, main.delivery());
         this.siblings = new ConnectionPool(context, this::connectSibling);
-        this.longPolls =
-                new ConnectionPool(context, () -> new ConnectionRouter(shared, options, 0, urgent));
+        this.longPolls = new ConnectionPool(context, this::connectLongPoll);
         this.verticleEnd = UndeployHook.of(context, this::closeNow);
     }
 
@@ -85,7 +88,11 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
         }
         var leader =
                 new ConnectionRouter(
-                        shared.loginOnly(), oneRound().setAddresses(List.of(address)), 0, urgent);
+                        shared.withOwnOutages(),
+                        failover,
+                        oneRound().setAddresses(List.of(address)),
+                        0,
+                        urgent);
         leader.whenThrottled = whenThrottled;
         return leader;
     }
@@ -218,6 +225,7 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
             Reply reply,
             Deque<PendingRequest> inFlight,
             Deque<PendingRequest> waiting) {
+        failover.onReply(reply);
         return coldReads.takesReply(request, reply, inFlight, waiting);
     }
 
@@ -229,6 +237,17 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
     @Override
     public void onLate() {
         probe.start();
+        failover.onLate(main);
+    }
+
+    @Override
+    public void onConnected(boolean isSharedName) {
+        failover.onConnected(main, options.getAddresses(), isSharedName);
+    }
+
+    @Override
+    public void onBusy() {
+        failover.checkSoon();
     }
 
     @Override
@@ -243,6 +262,7 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
 
     @Override
     public void onLost() {
+        failover.onLost(main);
         probe.onLost();
         coldReads.onLost();
     }
@@ -281,14 +301,21 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
     /** Returns a connection that starts at the same node, and neither logs nor counts anything. */
     private ConnectionRouter connectSibling() {
         var quiet = oneRound().setMetrics(ClientMetrics.NONE);
-        return new ConnectionRouter(shared.loginOnly(), quiet, main.addressIndex(), Set.of());
+        return new ConnectionRouter(
+                shared.withOwnOutages(), failover, quiet, main.addressIndex(), Set.of());
     }
 
-    /** Neither a quota nor a download delays a HELLO, so this connection needs no router. */
+    private ConnectionRouter connectLongPoll() {
+        return new ConnectionRouter(
+                shared,
+                failover,
+                options,
+                failover.firstIndex() % options.getAddresses().size(),
+                urgent);
+    }
+
     private TcpTransport connectProbe() {
-        var node = List.of(options.getAddresses().get(main.addressIndex()));
-        var quiet = oneRound().setMetrics(ClientMetrics.NONE).setAddresses(node);
-        return new TcpTransport(shared.loginOnly(), quiet, 0, new TcpTransport.Owner() {});
+        return TcpTransport.probeOf(main.endpoint(), shared, options);
     }
 
     private WalrusClientOptions oneRound() {

@@ -6,7 +6,6 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The requests that a node has refused because their connection's login has ended. They have
@@ -43,21 +42,9 @@ final class EndedLogin {
         return false;
     }
 
-    /**
-     * Puts the requests in front of the unsent ones. A long poll starts its wait again, which
-     * postpones all deadlines by the returned nanoseconds.
-     */
+    /** See {@link PendingRequest#putBack}. */
     long moveTo(Deque<PendingRequest> waiting) {
-        long waitMillis = 0;
-        while (!refused.isEmpty()) {
-            PendingRequest request = refused.removeLast();
-            request.sent = request.command;
-            waitMillis = Math.max(waitMillis, request.command.waitMillis());
-            waiting.addFirst(request);
-        }
-        long nanos = TimeUnit.MILLISECONDS.toNanos(waitMillis);
-        waiting.forEach(request -> request.deadlineNanos += nanos);
-        return nanos;
+        return PendingRequest.putBack(refused, waiting);
     }
 
     /** Leaves the retries to the callers, who know whether the order matters. */

@@ -28,6 +28,12 @@ final class LeaderConnections {
 
     private static final long AVOID_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    /**
+     * How long another node is asked first. It may be cut off and answer from a stale view, whereas
+     * {@link NodeFailover} keeps the main connection at a node that serves.
+     */
+    private static final long DETOUR_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private final NodeConnection any;
     private final @Nullable Function<String, NodeConnection> connect;
     private final LongSupplier nanoClock;
@@ -38,6 +44,8 @@ final class LeaderConnections {
 
     /** The connection that answered a lookup last. */
     private NodeConnection lastAnswered;
+
+    private long detourEndNanos;
 
     /**
      * @param any the connection that the client was opened with
@@ -80,15 +88,23 @@ final class LeaderConnections {
 
     /** Asks the node that answered last, and each second one more until one answers. */
     Future<Reply> ask(Command question) {
+        if (nanoClock.getAsLong() - detourEndNanos >= 0) {
+            lastAnswered = any;
+        }
         Iterator<NodeConnection> connections =
                 Stream.concat(
                                 Stream.of(lastAnswered, any),
                                 List.copyOf(addresses.keySet()).stream().map(this::connectionTo))
                         .distinct()
                         .iterator();
-        return new HedgedRequest(
-                        question, connections, connection -> lastAnswered = connection, later)
-                .ask();
+        return new HedgedRequest(question, connections, this::onAnsweredBy, later).ask();
+    }
+
+    private void onAnsweredBy(NodeConnection connection) {
+        if (connection != lastAnswered) {
+            lastAnswered = connection;
+            detourEndNanos = nanoClock.getAsLong() + DETOUR_NANOS;
+        }
     }
 
     private void learn(Reply reply) {

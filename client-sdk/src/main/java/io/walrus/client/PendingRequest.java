@@ -4,6 +4,8 @@ import io.vertx.core.Context;
 import io.vertx.core.Promise;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A request between its call and its answer. The deadline is set and read on the connection's
@@ -39,5 +41,22 @@ final class PendingRequest {
         this.patienceMillis = patienceMillis;
         this.caller = caller;
         this.promise = Contexts.promise(caller);
+    }
+
+    /**
+     * Puts the requests in front of the unsent ones. A long poll starts its wait again, which
+     * postpones all deadlines by the returned nanoseconds.
+     */
+    static long putBack(Deque<PendingRequest> repeated, Deque<PendingRequest> waiting) {
+        long waitMillis = 0;
+        while (!repeated.isEmpty()) {
+            PendingRequest request = repeated.removeLast();
+            request.sent = request.command;
+            waitMillis = Math.max(waitMillis, request.command.waitMillis());
+            waiting.addFirst(request);
+        }
+        long nanos = TimeUnit.MILLISECONDS.toNanos(waitMillis);
+        waiting.forEach(request -> request.deadlineNanos += nanos);
+        return nanos;
     }
 }

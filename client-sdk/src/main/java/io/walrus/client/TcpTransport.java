@@ -12,8 +12,10 @@ import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -31,7 +33,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * <p>{@link #send} may be called by any thread and only puts the request into an inbox; everything
  * else happens on one context, which takes all that one turn brought and writes it at once.
  * Requests wait here while there is no connection, and none that was written is ever written again,
- * unless the node has refused it; see {@link Owner#takesReply} and {@link EndedLogin}.
+ * unless the node has refused it or it changes nothing; see {@link Owner#takesReply}, {@link
+ * #moveTo} and {@link EndedLogin}.
  */
 final class TcpTransport implements TcpSession.Owner {
 
@@ -67,6 +70,12 @@ final class TcpTransport implements TcpSession.Owner {
         /** Called each second while a reply is overdue. */
         default void onLate() {}
 
+        /** The argument is true if the host name also leads to other nodes. */
+        default void onConnected(boolean isSharedName) {}
+
+        /** Called when requests may have been written. */
+        default void onBusy() {}
+
         default void onHello(JsonObject hello) {}
 
         default void onProgress() {}
@@ -84,8 +93,15 @@ final class TcpTransport implements TcpSession.Owner {
             this(context, login, new HostLookups(context.owner()), new AtomicBoolean());
         }
 
-        Shared loginOnly() {
-            return new Shared(context, login);
+        Shared withOwnOutages() {
+            return new Shared(context, login, hosts, new AtomicBoolean());
+        }
+    }
+
+    /** One IP address of the address with this index in the options. */
+    record Endpoint(int index, SocketAddress resolved) {
+        String key() {
+            return HostLookups.keyOf(resolved);
         }
     }
 
@@ -95,6 +111,7 @@ final class TcpTransport implements TcpSession.Owner {
     private final Owner owner;
     private final List<SocketAddress> addresses;
     private final ClientLogin login;
+    private final HostLookups hosts;
     private final TcpConnector connector;
     private final TimeoutClock nanoClock = new TimeoutClock(System::nanoTime);
     private final ReconnectBackoff pause;
@@ -111,6 +128,13 @@ final class TcpTransport implements TcpSession.Owner {
     // From here on: read and written on the context only.
     private final Deque<PendingRequest> waiting = new ArrayDeque<>();
     private TcpSession session;
+
+    /** Where the latest session was opened. */
+    private Endpoint endpoint;
+
+    /** Where the next session goes, while the current one is being left; otherwise null. */
+    private Endpoint destination;
+
     private Runnable stopRenewal = () -> {};
     private Future<Reply> latestRenewal = Future.succeededFuture();
     private boolean connecting;
@@ -130,6 +154,7 @@ final class TcpTransport implements TcpSession.Owner {
         this.login = shared.login();
         this.isOutageLogged = shared.isOutageLogged();
         this.connector = new TcpConnector(context, options, shared.hosts(), login);
+        this.hosts = shared.hosts();
         this.options = options;
         this.owner = owner;
         this.addresses = options.socketAddresses();
@@ -137,6 +162,21 @@ final class TcpTransport implements TcpSession.Owner {
         this.pause = new ReconnectBackoff(options, new Random());
         this.gate = new AdmissionGate(options.getPendingMax(), options.getPendingBytesMax());
         this.delivery = new ReplyDelivery(context, gate);
+    }
+
+    /**
+     * Returns a connection to exactly that node, which neither logs nor counts anything. Neither a
+     * quota nor a download delays a HELLO, so it needs no router.
+     */
+    static TcpTransport probeOf(Endpoint node, Shared shared, WalrusClientOptions options) {
+        var quiet =
+                new WalrusClientOptions(options)
+                        .setConnectRoundsMax(1)
+                        .setMetrics(ClientMetrics.NONE)
+                        .setAddresses(List.of(options.getAddresses().get(node.index())));
+        HostLookups fixed = shared.hosts().only(node.resolved());
+        var own = new Shared(shared.context(), shared.login(), fixed, new AtomicBoolean());
+        return new TcpTransport(own, quiet, 0, new Owner() {});
     }
 
     Future<Reply> send(Command command) {
@@ -206,7 +246,14 @@ final class TcpTransport implements TcpSession.Owner {
 
     @Override
     public void onReply(TcpSession from, PendingRequest request, Reply reply) {
-        if (!owner.takesReply(request, reply, from.inFlight(), waiting)) {
+        if (destination != null
+                && from.inFlight().isEmpty()
+                && !owner.isHoldingBack()
+                && reply instanceof Reply.Err err
+                && err.code() == ErrorCode.NO_LEADER) {
+            // Nothing was sent after this request, so it keeps its place in the order.
+            putBack(List.of(request));
+        } else if (!owner.takesReply(request, reply, from.inFlight(), waiting)) {
             delivery.reply(request, reply);
         }
     }
@@ -267,11 +314,14 @@ final class TcpTransport implements TcpSession.Owner {
         }
         String whyThere = why + " (" + from.address() + ")";
         connectFailures.lost(from.address(), why);
-        if (!from.hasHeard()) {
+        if (destination != null) {
+            addressIndex = destination.index();
+            destination = null;
+        } else if (!from.hasHeard()) {
             // With TLS 1.3, this is how a server refuses the client's certificate.
             connector.reloadCertificates();
             // A balancer or a forwarded port may stand before a server that is gone.
-            addressIndex = (addressIndex + 1) % addresses.size();
+            skipEndpoint();
             failedRounds++;
             if (failedRounds >= addresses.size()) {
                 logOutage();
@@ -285,6 +335,50 @@ final class TcpTransport implements TcpSession.Owner {
         owner.onLost();
         failNumbered(whyThere, cause);
         pump();
+    }
+
+    /**
+     * Continues at another node. Nothing more is written here, and the changes in flight are
+     * awaited, so that no later request overtakes them. Reads are then repeated there. Waiting
+     * takes and idempotent appends fail as after a lost connection, which their senders resolve.
+     */
+    void moveTo(Endpoint other) {
+        if (session != null) {
+            destination = other;
+            pump();
+        }
+    }
+
+    private void leaveIfSettled() {
+        Deque<PendingRequest> inFlight = session.inFlight();
+        if (inFlight.stream().anyMatch(request -> mustBeAwaited(request.command))) {
+            return;
+        }
+        if (!owner.isHoldingBack()) {
+            putBack(inFlight.stream().filter(TcpTransport::isRead).toList());
+            inFlight.removeIf(TcpTransport::isRead);
+        }
+        session.abandon("the node is cut off from its cluster or does not respond", null);
+    }
+
+    private static boolean mustBeAwaited(Command command) {
+        return command.verb().effect() != Verb.Effect.NONE
+                && command.waitMillis() == 0
+                && !isNumbered(command.unpinned());
+    }
+
+    private static boolean isRead(PendingRequest request) {
+        Verb verb = request.command.verb();
+        return verb.effect() == Verb.Effect.NONE && verb.access() != Verb.Access.EVERYBODY;
+    }
+
+    private void putBack(List<PendingRequest> requests) {
+        lastDeadlineNanos += PendingRequest.putBack(new ArrayDeque<>(requests), waiting);
+    }
+
+    private void skipEndpoint() {
+        hosts.tryLast(endpoint.resolved());
+        addressIndex = (endpoint.index() + 1) % addresses.size();
     }
 
     /** The end waits for an empty gate, and a refused request may just have stood in it. */
@@ -320,7 +414,10 @@ final class TcpTransport implements TcpSession.Owner {
 
     /** Does what can be done now: write, connect, watch the clock, end. */
     private void pump() {
-        if (session != null) {
+        if (session != null && destination != null) {
+            leaveIfSettled();
+        } else if (session != null) {
+            owner.onBusy();
             // A backlog that never drains could make every new token expire before it arrives.
             if (!owner.isThrottled() || latestRenewal.isComplete()) {
                 session.write(waiting);
@@ -377,11 +474,13 @@ final class TcpTransport implements TcpSession.Owner {
             return;
         }
         TcpSession fresh = new TcpSession(opened, address.toString(), options, delivery, this);
+        endpoint = new Endpoint(addressIndex, opened.resolved());
         fresh.start();
         connecting = false;
         heardNanos = nanoClock.getAsLong();
         reportedLateNanos = heardNanos;
         session = fresh;
+        owner.onConnected(connector.isSharedName());
         if (options.renewsTokens()) {
             var renewal =
                     new TokenRenewal(
@@ -524,6 +623,17 @@ final class TcpTransport implements TcpSession.Owner {
         return addressIndex;
     }
 
+    Endpoint endpoint() {
+        return endpoint;
+    }
+
+    /** Returns whether a request, which may be a long poll, has been unanswered for this long. */
+    boolean hasWaited(long millis) {
+        return isBusy()
+                && nanoClock.getAsLong() - firstDue().calledNanos
+                        >= TimeUnit.MILLISECONDS.toNanos(millis);
+    }
+
     ReplyDelivery delivery() {
         return delivery;
     }
@@ -627,7 +737,7 @@ final class TcpTransport implements TcpSession.Owner {
                     request,
                     WalrusClientException.sent(Kind.TIMED_OUT, request.command, why, null));
         }
-        addressIndex = (addressIndex + 1) % addresses.size();
+        skipEndpoint();
         silent.abandon("an earlier request timed out", null);
     }
 
@@ -639,7 +749,7 @@ final class TcpTransport implements TcpSession.Owner {
         long now = nanoClock.getAsLong();
         long silentNanos = Math.min(now - heardNanos, now - oldest.calledNanos);
         if (silentNanos >= TimeUnit.MILLISECONDS.toNanos(millis)) {
-            addressIndex = (addressIndex + 1) % addresses.size();
+            skipEndpoint();
             session.abandon(
                     "no reply for " + millis + " ms, although other nodes are responding", null);
         }

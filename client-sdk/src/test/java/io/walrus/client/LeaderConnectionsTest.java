@@ -19,6 +19,9 @@ final class LeaderConnectionsTest {
             """;
 
     private final List<String> closed = new ArrayList<>();
+    private final List<String> asked = new ArrayList<>();
+    private String unreachable = "";
+    private long nanos;
     private String secondAddress = "before:1";
 
     @Test
@@ -37,6 +40,25 @@ final class LeaderConnectionsTest {
         assertThat(closed).containsExactly("before:1");
     }
 
+    @Test
+    void lookupsReturnToTheMainConnectionAlthoughAnotherKeepsAnswering() {
+        var leaders =
+                new LeaderConnections(
+                        new Connection("any"), Connection::new, () -> nanos, (millis, work) -> {});
+        leaders.to(1);
+        unreachable = "any";
+        leaders.ask(new Command.State("t"));
+        unreachable = "";
+        asked.clear();
+
+        for (int i = 0; i < 3; i++) {
+            nanos += 2_000_000_000L;
+            leaders.ask(new Command.State("t"));
+        }
+
+        assertThat(asked).containsExactly("stays:1", "stays:1", "any");
+    }
+
     private final class Connection implements NodeConnection {
         private final String address;
 
@@ -51,7 +73,8 @@ final class LeaderConnectionsTest {
 
         @Override
         public Future<Reply> sendTry(Command command) {
-            return send(command);
+            asked.add(address);
+            return address.equals(unreachable) ? Future.failedFuture("down") : send(command);
         }
 
         @Override

@@ -24,9 +24,11 @@ import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -118,14 +120,26 @@ public final class FastPathCall {
     }
 
     private Socket connected() {
-        var socket = new Socket();
         try {
-            socket.connect(new InetSocketAddress(request.host(), request.port()), CONNECT_MILLIS);
-            socket.setTcpNoDelay(true);
-            return socket;
-        } catch (IOException notThere) {
+            return connectToAny(InetAddress.getAllByName(request.host()), request.port());
+        } catch (UnknownHostException unknown) {
             return null;
         }
+    }
+
+    /** Returns null if no address accepts a connection. */
+    static Socket connectToAny(InetAddress[] addresses, int port) {
+        for (InetAddress address : addresses) {
+            var socket = new Socket();
+            try {
+                socket.connect(new InetSocketAddress(address, port), CONNECT_MILLIS);
+                socket.setTcpNoDelay(true);
+                return socket;
+            } catch (IOException notThere) {
+                // If the others fail too, the whole command line reports the reason.
+            }
+        }
+        return null;
     }
 
     /** The number of partitions, if the reply refuses a request because it names none of them. */

@@ -24,6 +24,9 @@ import io.walrus.scripted.ScriptedServer;
 import io.walrus.testing.Effort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -37,6 +40,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A plain request does and says what the whole command line does and says, only sooner. */
 @Tag("slow")
 class FastPathCallTest extends CliAtServer {
+
+    @Test
+    void triesEveryAddressOfAName() throws IOException {
+        InetAddress[] all = {
+            InetAddress.getByName("127.0.0.2"), InetAddress.getByName("127.0.0.1")
+        };
+        try (var listening = new ServerSocket(0, 1, all[1]);
+                Socket socket = FastPathCall.connectToAny(all, listening.getLocalPort())) {
+            assertThat(socket.getInetAddress()).isEqualTo(all[1]);
+        }
+    }
 
     @Test
     void successIsPrintedAsByTheFullCommandLine() {

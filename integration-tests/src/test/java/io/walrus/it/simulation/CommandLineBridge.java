@@ -195,6 +195,7 @@ final class CommandLineBridge implements AutoCloseable {
                                             node,
                                             (TopicMetadata) arguments[0],
                                             (SegmentMetadata) arguments[1]);
+                            case "leaseNanosLeft" -> 1L;
                             case "liveNodes" -> live;
                             case "replicaCounts" -> node.health().replicaCounts();
                             case "lagging", "copying", "stalls" -> List.of();

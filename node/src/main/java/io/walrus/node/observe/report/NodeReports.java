@@ -23,6 +23,7 @@ import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
@@ -204,6 +205,8 @@ public final class NodeReports {
                         server.verbs(),
                         List.of("FOR"),
                         logins);
-        return JsonText.encode(ReportJson.write(hello));
+        // A client with several addresses leaves a node that has had no lease for some time.
+        long expiredMillis = Math.max(0, -TimeUnit.NANOSECONDS.toMillis(status.leaseNanosLeft()));
+        return JsonText.encode(ReportJson.write(hello).put("lease_expired_millis", expiredMillis));
     }
 }

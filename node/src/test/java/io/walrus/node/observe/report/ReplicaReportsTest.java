@@ -50,6 +50,16 @@ class ReplicaReportsTest {
             new NodeReports(new NodeReports.Server("0", "store", 1, 0, 0, List.of()), status);
 
     @Test
+    void helloReportsHowLongAgoTheLeaseExpired() {
+        status.leaseNanosLeft = 1_000_000_000L;
+        assertThat(reports.hello(false, List.of(), false)).contains("\"lease_expired_millis\":0");
+
+        status.leaseNanosLeft = -3_000_000_000L;
+        assertThat(reports.hello(false, List.of(), false))
+                .contains("\"lease_expired_millis\":3000");
+    }
+
+    @Test
     void stalledWorkIsReportedAndCounted() throws JsonProcessingException {
         status.stalls =
                 List.of(new Stalls.Stall(Stalls.Kind.SEAL, "orders", 7, 12_000, "no space"));
