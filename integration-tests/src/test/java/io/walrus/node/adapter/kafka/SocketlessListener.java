@@ -5,6 +5,7 @@ import io.netty.buffer.Unpooled;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.node.adapter.spi.KafkaFrontEnd;
 import io.walrus.node.adapter.spi.KafkaOptions;
+import io.walrus.node.adapter.tcp.ClientProgress;
 import io.walrus.node.adapter.tcp.ClientSocket;
 import io.walrus.node.security.access.Origin;
 import java.io.IOException;
@@ -76,7 +77,7 @@ public final class SocketlessListener {
             if (!isClosed) {
                 shared.outages().observe();
                 connection.checkTime();
-                shared.clock().schedule(KafkaConnection.STALL_MILLIS / 2, this::keepCheckingTime);
+                shared.clock().schedule(ClientProgress.STALL_MILLIS / 2, this::keepCheckingTime);
             }
         }
 

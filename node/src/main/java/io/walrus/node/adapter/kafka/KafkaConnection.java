@@ -2,6 +2,7 @@ package io.walrus.node.adapter.kafka;
 
 import io.netty.buffer.ByteBuf;
 import io.walrus.node.adapter.kafka.RequestRunner.Result;
+import io.walrus.node.adapter.tcp.ClientProgress;
 import io.walrus.node.adapter.tcp.ClientSocket;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.security.access.Origin;
@@ -39,10 +40,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class KafkaConnection implements FrameReader.Owner {
 
-    /** A connection has stalled if it finishes no frame and moves few bytes for this long. */
-    static final long STALL_MILLIS = 1_000;
-
-    private static final int PROGRESS_BYTES_MIN = 64 << 10;
     private static final int UNSENT_BYTES_MAX = 64 << 10;
 
     /** Lets a last reply reach the client, since a close with unread bytes resets the socket. */
@@ -103,9 +100,7 @@ final class KafkaConnection implements FrameReader.Owner {
     private long activeNanos;
     private long partialSinceNanos;
     private long drainedNanos;
-    private long progressNanos;
-    private long progressBytes;
-    private boolean hasFinishedFrame;
+    private final ClientProgress progress;
 
     KafkaConnection(
             ClientSocket socket, Origin origin, Executor eventLoop, KafkaVerticle.Shared shared) {
@@ -148,7 +143,7 @@ final class KafkaConnection implements FrameReader.Owner {
         this.activeNanos = openedNanos;
         this.partialSinceNanos = openedNanos;
         this.drainedNanos = openedNanos;
-        this.progressNanos = openedNanos;
+        this.progress = new ClientProgress(openedNanos);
         socket.onRead(this::onRead);
     }
 
@@ -165,7 +160,7 @@ final class KafkaConnection implements FrameReader.Owner {
         throttle.onFrame(frame);
         waiting.add(frame);
         inFlightBytes += frame.length();
-        hasFinishedFrame = true;
+        progress.reset();
         activeNanos = shared.clock().nanoTime();
         partialSinceNanos = activeNanos;
         scheduleTurn();
@@ -338,7 +333,7 @@ final class KafkaConnection implements FrameReader.Owner {
                     releases.forEach(Runnable::run);
                     unsentBytes -= bytes;
                     replies.remove(bytes);
-                    hasFinishedFrame = true;
+                    progress.reset();
                     activeNanos = shared.clock().nanoTime();
                     drainedNanos = activeNanos;
                     if (isPaused || !waiting.isEmpty()) {
@@ -450,14 +445,7 @@ final class KafkaConnection implements FrameReader.Owner {
 
     private boolean hasStalled(long now) {
         long movedBytes = reader.pendingBytes() + socket.bytesSentOfCurrentWrite();
-        if (hasFinishedFrame
-                || movedBytes - progressBytes >= PROGRESS_BYTES_MIN
-                || !(unsentBytes > 0 || holdsRequestMemory())) {
-            hasFinishedFrame = false;
-            progressBytes = movedBytes;
-            progressNanos = now;
-        }
-        return isOver(progressNanos, STALL_MILLIS, now);
+        return progress.hasStalled(movedBytes, unsentBytes > 0 || holdsRequestMemory(), now);
     }
 
     /**

@@ -6,6 +6,7 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.node.adapter.tcp.ClientProgress;
 import io.walrus.node.adapter.tcp.ListeningPort;
 import io.walrus.node.adapter.tcp.NettyChannel;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
@@ -138,6 +139,6 @@ final class KafkaVerticle extends VerticleBase {
 
     private long checkMillis() {
         long shortest = shared.options().shortestLimitMillis();
-        return Math.max(1, Math.min(KafkaConnection.STALL_MILLIS, shortest) / CHECKS_PER_LIMIT);
+        return Math.max(1, Math.min(ClientProgress.STALL_MILLIS, shortest) / CHECKS_PER_LIMIT);
     }
 }

@@ -40,11 +40,6 @@ final class ClientSession {
      */
     private static final long LINGER_MILLIS = 100;
 
-    /** A connection has stalled if it finishes no frame and moves few bytes for this long. */
-    static final long STALL_MILLIS = 1_000;
-
-    private static final int PROGRESS_BYTES_MIN = 64 << 10;
-
     /** Enough for the frame of a reply without its entries, unless it is an error. */
     private static final int REPLY_BYTES = 24;
 
@@ -110,9 +105,7 @@ final class ClientSession {
     private long latestNanos;
 
     private boolean isIntroduced;
-    private boolean hasFinishedFrame;
-    private long progressBytes;
-    private long progressNanos;
+    private final ClientProgress progress;
 
     /**
      * @param whenActive asks for periodic checks, which may end once {@link #rest} returns true
@@ -146,7 +139,7 @@ final class ClientSession {
         this.dispatcher = dispatcher;
         this.options = options;
         this.lastRequestNanos = nowNanos;
-        this.progressNanos = nowNanos;
+        this.progress = new ClientProgress(nowNanos);
         // A connection that waits for memory keeps its last read, so only a few get large ones.
         if (counts.open()
                 <= Fraction.LARGE_READS.of(memory.budget(NodeMemory.Use.UNPARSED))
@@ -219,7 +212,7 @@ final class ClientSession {
     private void enqueue(List<RequestBatch> batches) {
         lastRequestNanos = latestNanos;
         partialSinceNanos = latestNanos;
-        hasFinishedFrame = true;
+        progress.reset();
         for (RequestBatch batch : batches) {
             dispatcher.logins().onReceived(batch);
             waiting.add(batch);
@@ -388,7 +381,7 @@ final class ClientSession {
                         sent -> {
                             OutOfMemory.check(sent.cause());
                             unsentBytes -= bytes;
-                            hasFinishedFrame = true;
+                            progress.reset();
                             replies.remove(bytes);
                         });
     }
@@ -397,7 +390,7 @@ final class ClientSession {
         if (!isActive) {
             isActive = true;
             // The time without checks does not count as a stall.
-            hasFinishedFrame = true;
+            progress.reset();
             whenActive.run();
         }
         dispatcher.logins().login().setDelayed(throttle.isWaiting());
@@ -494,7 +487,7 @@ final class ClientSession {
 
     /**
      * Closes a connection that has stalled while it holds memory for which others wait. Call it
-     * several times in {@link #STALL_MILLIS}.
+     * several times in {@link ClientProgress#STALL_MILLIS}.
      *
      * @return true if it is closed now for this reason
      */
@@ -525,14 +518,7 @@ final class ClientSession {
 
     private boolean hasStalled(long nowNanos) {
         long movedBytes = intake.pendingBytes() + channel.bytesSentOfCurrentWrite();
-        if (hasFinishedFrame
-                || movedBytes - progressBytes >= PROGRESS_BYTES_MIN
-                || !isWaitingForClient()) {
-            hasFinishedFrame = false;
-            progressBytes = movedBytes;
-            progressNanos = nowNanos;
-        }
-        return isOver(progressNanos, STALL_MILLIS, nowNanos);
+        return progress.hasStalled(movedBytes, isWaitingForClient(), nowNanos);
     }
 
     /**

@@ -21,7 +21,10 @@ public interface ClientSocket {
     /** Sends the buffers, and then runs {@code ended}, even if the connection has failed. */
     void send(List<ByteBuffer> buffers, Runnable ended);
 
-    /** How many bytes of the oldest unfinished write the operating system has taken. */
+    /**
+     * How many bytes of the oldest unfinished write the operating system has taken. With TLS,
+     * writes that queue behind each other count as one.
+     */
     long bytesSentOfCurrentWrite();
 
     /** Runs a task once the event loop has polled its sockets again. */

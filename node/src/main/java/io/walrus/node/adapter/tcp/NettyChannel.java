@@ -7,6 +7,8 @@ import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.internal.buffer.BufferInternal;
@@ -31,11 +33,15 @@ public final class NettyChannel implements ClientSocket {
 
     private final ChannelHandlerContext netty;
     private final boolean usesTls;
+    private final TlsRecords records = new TlsRecords();
 
     public NettyChannel(NetSocket socket) {
         this.netty = ((NetSocketInternal) socket).channelHandlerContext();
         this.usesTls = socket.isSsl();
         KeepAlive.enable(socket);
+        if (usesTls) {
+            netty.pipeline().addFirst(records);
+        }
     }
 
     /** The reader runs outside any Vert.x context. */
@@ -144,7 +150,7 @@ public final class NettyChannel implements ClientSocket {
     @Override
     public long bytesSentOfCurrentWrite() {
         ChannelOutboundBuffer unsent = netty.channel().unsafe().outboundBuffer();
-        return unsent == null ? 0 : unsent.currentProgress();
+        return unsent == null ? 0 : records.sentBytes + unsent.currentProgress();
     }
 
     /** Netty would run an ordinary task before it polls the sockets, for up to a second. */
@@ -161,5 +167,25 @@ public final class NettyChannel implements ClientSocket {
     @Override
     public void closeAfter(long millis) {
         netty.executor().schedule(this::close, millis, TimeUnit.MILLISECONDS);
+    }
+
+    /** TLS splits a write into records of 16 KiB, and Netty reports the progress of only one. */
+    private static final class TlsRecords extends ChannelOutboundHandlerAdapter {
+        private int unsentCount;
+
+        /** The size of the records that were sent since the socket last had nothing to send. */
+        private long sentBytes;
+
+        @Override
+        public void write(ChannelHandlerContext context, Object record, ChannelPromise promise) {
+            int bytes = record instanceof ByteBuf buffer ? buffer.readableBytes() : 0;
+            unsentCount++;
+            context.write(record, promise.unvoid().addListener(ended -> onSent(bytes)));
+        }
+
+        private void onSent(int bytes) {
+            unsentCount--;
+            sentBytes = unsentCount == 0 ? 0 : sentBytes + bytes;
+        }
     }
 }

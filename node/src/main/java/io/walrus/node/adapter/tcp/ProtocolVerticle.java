@@ -89,7 +89,7 @@ public final class ProtocolVerticle extends VerticleBase {
     private long checkMillis() {
         return Math.max(
                 1,
-                Math.min(ClientSession.STALL_MILLIS, options.shortestLimitMillis())
+                Math.min(ClientProgress.STALL_MILLIS, options.shortestLimitMillis())
                         / CHECKS_PER_LIMIT);
     }
 

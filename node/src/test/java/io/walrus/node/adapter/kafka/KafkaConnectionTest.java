@@ -17,6 +17,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.adapter.kafka.api.KafkaApi;
 import io.walrus.node.adapter.kafka.api.KafkaReply;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.node.adapter.tcp.ClientProgress;
 import io.walrus.node.adapter.tcp.ListeningPort;
 import io.walrus.node.adapter.tcp.ProtocolOptions;
 import io.walrus.node.observe.status.ConnectionCounts;
@@ -646,7 +647,7 @@ class KafkaConnectionTest {
     private void passTimeUntilLogged() {
         until(
                 () -> {
-                    clock.advance(KafkaConnection.STALL_MILLIS);
+                    clock.advance(ClientProgress.STALL_MILLIS);
                     return !logged.isEmpty();
                 });
     }
