@@ -109,6 +109,10 @@ public enum HealthCode {
             Severity.FAULT,
             "Node {node} cannot use its changed tokens file, so the previous tokens remain valid",
             "Correct the file before you restart that node"),
+    DISK_SLOW(
+            Severity.RISK,
+            "Node {node} is drained, because its disk is much slower than those of the other nodes",
+            "Check the disk and its I/O limits; the node leads again once the disk has recovered"),
     TOO_FEW_REPLICAS(
             Severity.RISK,
             "There are too few replicas of {N segment}",

@@ -100,6 +100,8 @@ public record MetricsReport(
      *
      * @param damagedGenerations some of its damaged merged or compacted segments, each as {@code
      *     TOPICID.SEGMENT.GENERATION}
+     * @param typicalSyncMillis how long its recent syncs took, if appends wait for them
+     * @param diskSlow present while it is drained because its syncs are slow
      */
     public record Host(
             Optional<Long> clockMillis,
@@ -110,11 +112,38 @@ public record MetricsReport(
             Optional<Long> steadyClockMillis,
             Optional<Long> storedBytes,
             Optional<String> writeFault,
-            @ReportJson.OmitEmpty List<String> damagedGenerations)
+            @ReportJson.OmitEmpty List<String> damagedGenerations,
+            Optional<Long> typicalSyncMillis,
+            Optional<Boolean> diskSlow)
             implements ReportJson.Inline {
 
         /** The report of a node that has not measured anything. */
         public static final Host UNKNOWN = ReportJson.read(new JsonObject(), Host.class);
+
+        /** Describes a node that has not measured its syncs. */
+        public Host(
+                Optional<Long> clockMillis,
+                Optional<Long> diskFreeBytes,
+                Optional<Boolean> diskFull,
+                Optional<Long> diskTotalBytes,
+                Optional<Long> logicalBytes,
+                Optional<Long> steadyClockMillis,
+                Optional<Long> storedBytes,
+                Optional<String> writeFault,
+                List<String> damagedGenerations) {
+            this(
+                    clockMillis,
+                    diskFreeBytes,
+                    diskFull,
+                    diskTotalBytes,
+                    logicalBytes,
+                    steadyClockMillis,
+                    storedBytes,
+                    writeFault,
+                    damagedGenerations,
+                    Optional.empty(),
+                    Optional.empty());
+        }
 
         /** Describes a node without damage. */
         public Host(

@@ -31,6 +31,13 @@ public final class ReplicaPlacement {
         return of(view, view.replicasOf(topic), leader, live, spares, seed(view, topic.id()));
     }
 
+    /** Adds slow nodes to a placement that lacks replicas, as long as the rest remain a quorum. */
+    public static Placement filledUp(Placement placed, int wanted, Collection<Integer> slow) {
+        List<Integer> replicas = new ArrayList<>(placed.replicas());
+        add(replicas, Math.min(wanted, 2 * replicas.size() - 1), slow);
+        return new Placement(placed.leader(), replicas);
+    }
+
     /**
      * Returns the placement for the first segment of a new topic.
      *

@@ -16,6 +16,7 @@ import io.walrus.wal.thread.ThreadedRuntime;
 import io.walrus.wal.uring.Uring;
 import java.io.Closeable;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Collections;
@@ -605,6 +606,16 @@ public final class Wal implements Closeable {
      */
     public CompletionStage<Long> probe(long bytes) {
         return engine.probe().run(bytes);
+    }
+
+    /**
+     * Measures how long the disk takes to write and sync one byte, even if the log is idle. This
+     * makes no entry durable, and is not counted in {@link #stats}.
+     *
+     * @return the duration; fails like {@link #probe}
+     */
+    public CompletionStage<Duration> probeSync() {
+        return engine.probe().runSync();
     }
 
     /** Returns what recovery found when the log was opened. This also works on a closed log. */

@@ -30,6 +30,18 @@ final class ProbeTest {
     }
 
     @Test
+    void syncProbeFailsWithoutStoppingTheLog() {
+        try (Wal wal = open()) {
+            disk.failAlways(DiskCall.FORCE, path -> path.endsWith("reserve.tmp"));
+            assertThat(kindOf(wal.probeSync().thenApply(took -> 0L))).isEqualTo(Kind.IO);
+
+            disk.heal();
+            assertThat(wal.probeSync().toCompletableFuture().join()).isNotNull();
+            assertThat(wal.append("events", new byte[1])).isZero();
+        }
+    }
+
+    @Test
     void leavesTheLastSpaceAlone() {
         try (Wal wal = open()) {
             disk.leaveRoom(BYTES / 2);

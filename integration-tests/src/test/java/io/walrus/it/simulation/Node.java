@@ -30,6 +30,7 @@ import io.walrus.wal.SimulatedWal;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import io.walrus.wal.WalOptions;
+import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.time.Clock;
 import java.time.Instant;
@@ -71,6 +72,8 @@ final class Node {
     private final SortedMap<Long, Unanswered> unanswered = new TreeMap<>();
     private final List<Runnable> waitingForDisk = new ArrayList<>();
     private boolean diskHangs;
+    private long diskBusyUntilNanos;
+    private long logClockAheadNanos;
     private long requests;
     private Set<Verb> unknownToPeers = Set.of();
     private final Map<Verb, Integer> peerRequests = new EnumMap<>(Verb.class);
@@ -153,6 +156,28 @@ final class Node {
         }
     }
 
+    /**
+     * Makes each sync take this long. A simulated call cannot block, so the log's clock runs ahead
+     * instead, and the tasks that the log then schedules are that much later.
+     */
+    void setSyncMillis(long millis) {
+        long nanos = millis * 1_000_000;
+        cluster.machine(id())
+                .disk()
+                .onCall(
+                        (call, path) -> {
+                            if (call == DiskCall.FORCE || call == DiskCall.SYNC_DIRECTORY) {
+                                diskBusyUntilNanos =
+                                        Math.max(diskBusyUntilNanos, cluster.time.nanos() + nanos);
+                                logClockAheadNanos += nanos;
+                            }
+                        });
+    }
+
+    private long diskBacklogNanos() {
+        return Math.max(0, diskBusyUntilNanos - cluster.time.nanos());
+    }
+
     private void onDisk(Runnable work) {
         if (diskHangs) {
             waitingForDisk.add(work);
@@ -173,12 +198,13 @@ final class Node {
     private final class EngineTasks implements SimulatedWal.Tasks {
         @Override
         public void schedule(long delayNanos, Runnable work) {
-            process.afterNanos(delayNanos + cluster.time.jitter(SYNC_NANOS), () -> onDisk(work));
+            long nanos = diskBacklogNanos() + delayNanos + cluster.time.jitter(SYNC_NANOS);
+            process.afterNanos(nanos, () -> onDisk(work));
         }
 
         @Override
         public long nanoTime() {
-            return process.nanoTime();
+            return process.nanoTime() + logClockAheadNanos;
         }
     }
 

@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.engine.SyncTimes;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.task.MaintainedPart;
 import io.walrus.node.task.Ticker;
@@ -14,13 +15,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
  * Keeps this node drained for either of two reasons: an operator or a planned stop has requested
- * it, or the node cannot write ({@link DrainPolicy}). The node takes new segments again only when
- * neither applies.
+ * it, or the node cannot write or has a slow disk ({@link DrainPolicy}). The node takes new
+ * segments again only when neither applies.
  *
  * <p>Any thread; nothing blocks. The lock guards the reasons, and keeps the requests to the
  * metadata in the order of their changes.
@@ -36,40 +38,55 @@ public final class Drain implements MaintainedPart {
     private final SegmentStore store;
     private final LeadershipTransfer transfer;
     private final Supplier<Map<Integer, Optional<WriteFault>>> others;
+    private final IntFunction<Optional<Long>> syncMillisOf;
     private final LongSupplier clockNanos;
     private final DrainPolicy policy = new DrainPolicy();
     private final Ticker ticker = new Ticker(this::tick);
 
+    private volatile Runnable metadataHandover = () -> {};
     private boolean isRequested;
     private boolean isForFault;
     private boolean isTransferring;
     private Optional<WriteFault> logged = Optional.empty();
     private int ticks;
 
+    /** Used only by the ticker. */
+    private int slowTicks;
+
     /**
      * @param others the other live nodes that answer, each with its fault if it has one
+     * @param syncMillisOf how long the syncs of one of them take
      */
     public Drain(
             MetadataService metadata,
             SegmentStore store,
             LeadershipTransfer transfer,
             Supplier<Map<Integer, Optional<WriteFault>>> others,
+            IntFunction<Optional<Long>> syncMillisOf,
             LongSupplier clockNanos) {
         this.metadata = metadata;
         this.store = store;
         this.transfer = transfer;
+        this.syncMillisOf = syncMillisOf;
         this.others = others;
         this.clockNanos = clockNanos;
         store.disk().onChange(ticker::request);
+        store.syncTimes().whileSlow(ticker::request);
+    }
+
+    /** Sets how this node gives up the metadata leadership, if it has it. That must not block. */
+    public void handOverMetadataBy(Runnable handover) {
+        metadataHandover = handover;
     }
 
     /** Drains this node until {@link #undo}; completes like {@link MetadataService#drain}. */
     public synchronized CompletionStage<Void> request() {
         isRequested = true;
+        store.syncTimes().setOutlier(false);
         return metadata.drain();
     }
 
-    /** Withdraws the request. A node that cannot write stays drained. */
+    /** Withdraws the request. A node that is slow or cannot write stays drained. */
     public synchronized CompletionStage<Void> undo() {
         isRequested = false;
         return isForFault ? CompletableFuture.completedStage(null) : undrain();
@@ -80,25 +97,48 @@ public final class Drain implements MaintainedPart {
         return metadata.undrain();
     }
 
-    /** Runs while this node cannot write, and until it takes segments again. */
+    /** Runs while this node is slow or cannot write, and until it takes segments again. */
     @Override
     public void addTickers(BiConsumer<Period, Ticker> tickers) {
         tickers.accept(Period.SLOW, ticker);
     }
 
-    private synchronized boolean tick() {
+    private boolean tick() {
+        boolean isPending = decide();
+        if (!store.syncTimes().isOutlier()) {
+            slowTicks = 0;
+        } else if (slowTicks++ % TICKS_PER_TRANSFER == 0) {
+            // It is repeated, because a drained node can win an election.
+            metadataHandover.run();
+        }
+        return isPending;
+    }
+
+    private synchronized boolean decide() {
         Optional<WriteFault> fault = store.writeFault();
         log(fault);
         ClusterMetadata view = metadata.view();
         List<Integer> successors = DrainPolicy.successors(fault, others.get());
+        SyncTimes times = store.syncTimes();
+        var syncs =
+                new DrainPolicy.Syncs(
+                        times.typicalMillis().orElse(0L),
+                        successors.stream().map(syncMillisOf::apply).toList(),
+                        view.nodes().size());
         boolean drains =
                 policy.drains(
                         new DrainPolicy.Facts(
                                 fault,
                                 store.disk().hasRoomToSpare(),
                                 successors.size(),
-                                quorumOf(view.replicasOf(0))),
+                                quorumOf(view.replicasOf(0)),
+                                syncs),
                         clockNanos.getAsLong());
+        // A node that is about to stop or leave must not be given new replicas.
+        times.setOutlier(policy.isDrainedAsSlow() && !isRequested);
+        if (policy.needsSyncs(clockNanos.getAsLong())) {
+            times.probe();
+        }
         if (drains != isForFault) {
             change(drains);
         }
@@ -111,14 +151,15 @@ public final class Drain implements MaintainedPart {
         if (!isForFault && policy.isFaultSettled(clockNanos.getAsLong())) {
             handOverWhatOthersCanWrite(view, successors);
         }
-        return isForFault || fault.isPresent();
+        return isForFault || fault.isPresent() || syncs.ownMillis() >= SyncTimes.SLOW_MILLIS;
     }
 
     private void change(boolean drains) {
         isForFault = drains;
         isTransferring = false;
         if (drains) {
-            LOG.log(Level.WARNING, "This node cannot write, so it hands its topics to other nodes");
+            String why = policy.isDrainedAsSlow() ? "has a slow disk" : "cannot write";
+            LOG.log(Level.WARNING, "This node " + why + ", so it hands its topics to other nodes");
             metadata.drain().thenRun(this::transferIfDrained);
         } else if (!isRequested) {
             LOG.log(

@@ -1,5 +1,6 @@
 package io.walrus.node.segment;
 
+import io.walrus.node.storage.engine.SyncTimes;
 import io.walrus.node.storage.engine.WriteFault;
 import java.time.Duration;
 import java.util.List;
@@ -7,7 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Decides when a node that cannot write is drained, and when it takes segments again.
+ * Decides when a node that cannot write, or whose disk is slow, is drained, and when it takes
+ * segments again.
  *
  * <p>It is drained only while enough other nodes can take over. Otherwise a handover would gain
  * nothing, and the cluster needs every node that still serves reads and cursors. Each change waits
@@ -18,6 +20,9 @@ import java.util.Optional;
  * <p>The handover starts about a second later. The node accepts new segments again 3 seconds after
  * the fault has ended. That wait doubles, up to a minute, each time the fault returns within 5
  * minutes.
+ *
+ * <p>A slow disk is compared with the others. Its node is drained only if a majority of the members
+ * would do much better, so only a minority is ever drained for that reason.
  */
 final class DrainPolicy {
 
@@ -33,12 +38,49 @@ final class DrainPolicy {
     /** A fault within this time after an undrain is a relapse. */
     static final Duration RELAPSE = Duration.ofMinutes(5);
 
+    /** Longer than a stall of three seconds can affect the typical duration of a sync. */
+    static final Duration BEFORE_SLOW_DRAIN = Duration.ofSeconds(5);
+
+    /** Longer than an election in which a slow disk takes part. */
+    static final Duration BEFORE_SLOW_IS_NEEDED = Duration.ofSeconds(10);
+
+    /** A drain begins at this multiple of the other nodes' sync times, and ends at half of it. */
+    private static final int SLOW_FACTOR = 4;
+
+    /** Lower than the threshold for a drain, so that a disk near that threshold does not flap. */
+    private static final long RECOVERED_MILLIS = SyncTimes.SLOW_MILLIS * 3 / 4;
+
+    /**
+     * The typical durations of syncs.
+     *
+     * @param ownMillis 0 if it is unknown
+     * @param successorsMillis one for each successor; empty if that node reports none
+     */
+    record Syncs(long ownMillis, List<Optional<Long>> successorsMillis, int members) {
+
+        /** Idle nodes count as faster, since a large cluster may have only a few busy ones. */
+        boolean isMajorityFaster(int factor) {
+            return successorsMillis.stream()
+                            .filter(its -> its.orElse(0L) * factor <= ownMillis)
+                            .count()
+                    > members / 2;
+        }
+
+        /** Without one such measurement, all disks may be equally slow. */
+        boolean isAnyMeasuredFaster() {
+            return successorsMillis.stream()
+                    .flatMap(Optional::stream)
+                    .anyMatch(its -> its * SLOW_FACTOR <= ownMillis);
+        }
+    }
+
     /**
      * @param hasRoom whether the disk is well clear of full
      * @param successors the number of {@link #successors}
      * @param quorum how many nodes acknowledge an entry, with the default number of replicas
      */
-    record Facts(Optional<WriteFault> fault, boolean hasRoom, int successors, int quorum) {
+    record Facts(
+            Optional<WriteFault> fault, boolean hasRoom, int successors, int quorum, Syncs syncs) {
 
         /** A log that has stopped is of no use as a leader, unless there is no other. */
         boolean isNeeded() {
@@ -50,7 +92,10 @@ final class DrainPolicy {
     private final Lasting replaceable = new Lasting();
     private final Lasting recovered = new Lasting();
     private final Lasting needed = new Lasting();
+    private final Lasting slow = new Lasting();
+    private final Lasting slowerThanMost = new Lasting();
     private boolean isDrained;
+    private boolean isForSlowDisk;
     private Duration beforeUndrain = BEFORE_UNDRAIN;
     private Optional<Long> recoveredNanos = Optional.empty();
 
@@ -77,9 +122,21 @@ final class DrainPolicy {
         boolean hasFault = facts.fault().isPresent();
         fault.update(hasFault, nowNanos);
         replaceable.update(hasFault && facts.successors() >= facts.quorum(), nowNanos);
-        recovered.update(!hasFault && facts.hasRoom(), nowNanos);
-        needed.update(facts.isNeeded(), nowNanos);
-        if (!isDrained && replaceable.hasLasted(BEFORE_DRAIN, nowNanos)) {
+        Syncs syncs = facts.syncs();
+        boolean isSlow =
+                !hasFault
+                        && syncs.ownMillis()
+                                >= (isDrainedAsSlow() ? RECOVERED_MILLIS : SyncTimes.SLOW_MILLIS);
+        slow.update(isSlow, nowNanos);
+        slowerThanMost.update(isSlow && syncs.isMajorityFaster(SLOW_FACTOR), nowNanos);
+        boolean isOutlier =
+                slowerThanMost.hasLasted(BEFORE_SLOW_DRAIN, nowNanos)
+                        && (isDrained || syncs.isAnyMeasuredFaster());
+        isForSlowDisk = isOutlier || (isDrainedAsSlow() && !hasFault);
+        recovered.update(!hasFault && !isSlow && facts.hasRoom(), nowNanos);
+        needed.update(
+                isSlow ? !syncs.isMajorityFaster(SLOW_FACTOR / 2) : facts.isNeeded(), nowNanos);
+        if (!isDrained && (isOutlier || replaceable.hasLasted(BEFORE_DRAIN, nowNanos))) {
             isDrained = true;
             boolean isRelapse =
                     recoveredNanos.filter(at -> nowNanos - at < RELAPSE.toNanos()).isPresent();
@@ -87,10 +144,22 @@ final class DrainPolicy {
         } else if (isDrained && recovered.hasLasted(beforeUndrain, nowNanos)) {
             isDrained = false;
             recoveredNanos = Optional.of(nowNanos);
-        } else if (needed.hasLasted(BEFORE_UNDRAIN, nowNanos)) {
+        } else if (needed.hasLasted(
+                isForSlowDisk ? BEFORE_SLOW_IS_NEEDED : BEFORE_UNDRAIN, nowNanos)) {
             isDrained = false;
         }
         return isDrained;
+    }
+
+    /** Whether the node is drained although it can write. */
+    boolean isDrainedAsSlow() {
+        return isDrained && isForSlowDisk;
+    }
+
+    /** Whether a decision depends on new syncs, which an idle node has to make for that purpose. */
+    boolean needsSyncs(long nowNanos) {
+        return isDrainedAsSlow()
+                || (slow.isTrue && !slow.hasLasted(BEFORE_SLOW_DRAIN.multipliedBy(3), nowNanos));
     }
 
     /** Whether the fault has lasted long enough to act on it. */

@@ -90,6 +90,7 @@ public final class Rollover implements MaintainedPart {
     private final Successors leaving = new Successors();
     private final LeaderPins pins = new LeaderPins();
     private final RolloverQueue queue = new RolloverQueue(this::start);
+    private volatile Supplier<List<Integer>> slowNodes = List::of;
 
     public Rollover(
             LeaseHolder self,
@@ -106,6 +107,11 @@ public final class Rollover implements MaintainedPart {
         this.cursors = cursors;
         this.replicas = replicas;
         this.liveNodes = liveNodes;
+    }
+
+    /** Sets the drained nodes that still follow new segments if too few other nodes are live. */
+    public void keepAsFollowers(Supplier<List<Integer>> nodes) {
+        slowNodes = nodes;
     }
 
     public LeaderPins pins() {
@@ -157,8 +163,21 @@ public final class Rollover implements MaintainedPart {
         other.ifPresent(node -> successors.put(id, node));
         boolean isLogStopped = store.writeFault().filter(WriteFault::stopsLog).isPresent();
         CompletionStage<Void> left =
-                isLogStopped ? leaveWithoutLog(led.get()) : rollOrGiveUp(led.get());
+                isLogStopped || isSealedFasterByOthers(led.get())
+                        ? leaveWithoutLog(led.get())
+                        : rollOrGiveUp(led.get());
         return left.whenComplete((done, failure) -> other.ifPresent(node -> successors.remove(id)));
+    }
+
+    /**
+     * A rollover needs several syncs on this node, whereas a quorum of followers needs none here.
+     */
+    private boolean isSealedFasterByOthers(Leadership led) {
+        return store.syncTimes().isOutlier() && toSeal(led).filter(this::hasLiveQuorum).isPresent();
+    }
+
+    private boolean hasLiveQuorum(SegmentMetadata segment) {
+        return segment.liveHolders(metadata.view(), liveNodes.get()).size() >= segment.ackQuorum();
     }
 
     /**
@@ -185,9 +204,7 @@ public final class Rollover implements MaintainedPart {
 
     /** Whether too few replicas of a segment are live, although a new one could have enough. */
     boolean needsOtherReplicas(SegmentMetadata segment) {
-        Set<Integer> live = liveNodes.get();
-        return live.size() >= segment.ackQuorum()
-                && segment.liveHolders(metadata.view(), live).size() < segment.ackQuorum();
+        return liveNodes.get().size() >= segment.ackQuorum() && !hasLiveQuorum(segment);
     }
 
     /** Queues a rollover that no client is waiting for. */
@@ -517,13 +534,19 @@ public final class Rollover implements MaintainedPart {
         }
         Integer chosen = successors.get(segment);
         if (chosen != null && live.contains(chosen) && !view.isDraining(chosen)) {
-            return ReplicaPlacement.next(view, topic, chosen, live);
+            return place(view, topic, chosen, live);
         }
         OptionalInt next =
                 mayStay
                         ? atRollover(view, topic, live)
                         : LeaderRotation.successor(view, topic, live);
-        return ReplicaPlacement.next(view, topic, next.orElse(self.nodeId()), live);
+        return place(view, topic, next.orElse(self.nodeId()), live);
+    }
+
+    private Placement place(
+            ClusterMetadata view, TopicMetadata topic, int leader, Set<Integer> live) {
+        Placement placed = ReplicaPlacement.next(view, topic, leader, live);
+        return ReplicaPlacement.filledUp(placed, view.replicasOf(topic), slowNodes.get());
     }
 
     /**

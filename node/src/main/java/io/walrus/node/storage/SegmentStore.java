@@ -19,6 +19,7 @@ import io.walrus.node.storage.engine.HeldStreams;
 import io.walrus.node.storage.engine.ObservedEngine;
 import io.walrus.node.storage.engine.SegmentLog;
 import io.walrus.node.storage.engine.StorageObserver;
+import io.walrus.node.storage.engine.SyncTimes;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.SegmentStreams;
@@ -91,6 +92,7 @@ public final class SegmentStore {
     private final Scheduler scheduler;
     private final ClusterClock clock;
     private final DiskWatch disk;
+    private final SyncTimes syncTimes;
     private final ProducerMemory producerMemory = new ProducerMemory();
     private final RemoteStore remote = new RemoteStore();
     private final FailingWork failingWork = new FailingWork();
@@ -126,6 +128,7 @@ public final class SegmentStore {
         this.scheduler = scheduler;
         this.clock = new ClusterClock(scheduler);
         this.disk = new DiskWatch(scheduler, bytes -> wal.probe(bytes));
+        this.syncTimes = new SyncTimes(scheduler::nanoTime, () -> wal.probeSync());
         this.gate = gate.observed(observer);
         this.lease = gate;
         this.whenFull = whenFull;
@@ -166,7 +169,8 @@ public final class SegmentStore {
                 options.fsync() instanceof FsyncPolicy.None
                         ? new GradualSync(() -> wal.sync(), workers)::written
                         : bytes -> {};
-        this.events = new ObservedEngine(observer, disk, written);
+        Optional<SyncTimes> awaited = syncsEachAppend() ? Optional.of(syncTimes) : Optional.empty();
+        this.events = new ObservedEngine(observer, disk, awaited, written);
         this.wal =
                 engine.apply(
                         WalOptions.in(options.dir())
@@ -428,6 +432,10 @@ public final class SegmentStore {
 
     public DiskWatch disk() {
         return disk;
+    }
+
+    public SyncTimes syncTimes() {
+        return syncTimes;
     }
 
     /**

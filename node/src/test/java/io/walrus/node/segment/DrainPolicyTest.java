@@ -3,20 +3,24 @@ package io.walrus.node.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.segment.DrainPolicy.Facts;
+import io.walrus.node.segment.DrainPolicy.Syncs;
 import io.walrus.node.storage.engine.WriteFault;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** When a node of a cluster with three replicas is drained because it cannot write. */
+/** When a node of a cluster with three replicas is drained because of its disk. */
 final class DrainPolicyTest {
 
     private static final Optional<WriteFault> FULL = Optional.of(WriteFault.DISK_FULL);
     private static final Optional<WriteFault> FAILED = Optional.of(WriteFault.LOG_FAILED);
-    private static final Facts WELL = new Facts(Optional.empty(), true, 2, 2);
+    private static final Syncs UNKNOWN = new Syncs(0, List.of(), 3);
+    private static final long IDLE = -1;
+    private static final Facts WELL = new Facts(Optional.empty(), true, 2, 2, UNKNOWN);
 
     private final DrainPolicy policy = new DrainPolicy();
     private long nowNanos;
@@ -69,8 +73,48 @@ final class DrainPolicyTest {
         assertThat(DrainPolicy.successors(FAILED, others)).containsExactly(1, 2);
     }
 
+    @Test
+    void diskMustBeSlowBothAbsolutelyAndAgainstAMajority() {
+        assertThat(secondsUntil(true, syncing(99, 0, 0))).isEmpty();
+        assertThat(secondsUntil(true, syncing(500, 200, 200))).isEmpty();
+        assertThat(secondsUntil(true, syncing(500, 1))).isEmpty();
+        assertThat(secondsUntil(true, syncing(500, 500, 500, 1, 1))).isEmpty();
+        assertThat(secondsUntil(true, syncing(500, 500, 1, 1, 1))).contains(5);
+    }
+
+    @Test
+    void nodesThatReportNoSyncsDoNotProveADiskSlow() {
+        assertThat(secondsUntil(true, syncing(500, IDLE, IDLE))).isEmpty();
+        assertThat(policy.needsSyncs(nowNanos)).isFalse();
+        assertThat(secondsUntil(true, syncing(500, IDLE, 1))).isPresent();
+    }
+
+    @Test
+    void diskNearAThresholdStaysDrained() {
+        secondsUntil(true, syncing(100, 25, 25));
+
+        assertThat(secondsUntil(false, syncing(90, 30, 30))).isEmpty();
+        assertThat(secondsUntil(false, syncing(30, 30, 30))).contains(3);
+    }
+
+    @Test
+    void slowNodeReturnsWhenAnotherBecomesAsSlow() {
+        secondsUntil(true, syncing(500, 1, 1));
+
+        assertThat(secondsUntil(false, syncing(500, 500, 1))).contains(10);
+    }
+
+    private static Facts syncing(long ownMillis, long... othersMillis) {
+        List<Optional<Long>> others =
+                Arrays.stream(othersMillis)
+                        .mapToObj(its -> Optional.of(its).filter(known -> known != IDLE))
+                        .toList();
+        var syncs = new Syncs(ownMillis, others, others.size() + 1);
+        return new Facts(Optional.empty(), true, others.size(), 2, syncs);
+    }
+
     private static Facts faulty(Optional<WriteFault> fault, int successors) {
-        return new Facts(fault, false, successors, 2);
+        return new Facts(fault, false, successors, 2, UNKNOWN);
     }
 
     /** Empty if the decision is not made within 100 seconds. */

@@ -5,9 +5,12 @@ import io.walrus.wal.health.DiskErrors;
 import io.walrus.wal.thread.EnginePool;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Tests whether the log could write now. A probe has its own thread, so it waits only for the disk
@@ -16,11 +19,13 @@ import java.util.concurrent.RejectedExecutionException;
 public final class DiskProbe {
 
     private final Engine engine;
+    private final LongSupplier clockNanos;
     private final EnginePool thread;
 
-    DiskProbe(Engine engine, EnginePool thread) {
+    DiskProbe(Engine engine, EnginePool thread, LongSupplier clockNanos) {
         this.engine = engine;
         this.thread = thread;
+        this.clockNanos = clockNanos;
     }
 
     /** See {@link io.walrus.wal.Wal#probe}. */
@@ -28,9 +33,24 @@ public final class DiskProbe {
         if (bytes < 0) {
             throw new IllegalArgumentException("expected at least 0 bytes, got " + bytes);
         }
+        return onThread(() -> probe(bytes));
+    }
+
+    /** See {@link io.walrus.wal.Wal#probeSync}. */
+    public CompletionStage<Duration> runSync() {
+        return onThread(this::timeSync);
+    }
+
+    private Duration timeSync() {
+        long started = clockNanos.getAsLong();
+        engine.whileOpen(() -> engine.reserve().rewriteAndSync());
+        return Duration.ofNanos(clockNanos.getAsLong() - started);
+    }
+
+    private <T> CompletionStage<T> onThread(Supplier<T> work) {
         engine.health().requireOpen();
         try {
-            return CompletableFuture.supplyAsync(() -> probe(bytes), thread);
+            return CompletableFuture.supplyAsync(work, thread);
         } catch (RejectedExecutionException closing) {
             engine.health().requireOpen();
             throw closing;

@@ -198,7 +198,7 @@ public final class Engine {
         }
         this.recovery = left.report(streams.size(), runtime.nanoTime() - recoveryStartNanos);
         this.fileLimits = new FileLimits(this, openFiles, services.files().mappingLimit());
-        this.probe = new DiskProbe(this, runtime.pool("probe", 1));
+        this.probe = new DiskProbe(this, runtime.pool("probe", 1), runtime::nanoTime);
     }
 
     /** Opens the log, or creates a new one. */

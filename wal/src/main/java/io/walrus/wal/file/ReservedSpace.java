@@ -7,6 +7,7 @@ import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.health.DiskErrors;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 
@@ -97,9 +98,27 @@ public final class ReservedSpace {
         }
     }
 
-    private synchronized void fillTo(long bytes) throws IOException {
+    /**
+     * Rewrites one byte and syncs it. The lock is not held during the sync, which may be slow.
+     *
+     * @throws WalException FULL or IO if the disk refuses
+     */
+    public void rewriteAndSync() {
+        try (DiskFile file = openOrCreate()) {
+            file.write(0, ByteBuffer.allocate(1));
+            file.force();
+        } catch (IOException refused) {
+            throw DiskErrors.of("test the disk", path, refused);
+        }
+    }
+
+    private synchronized DiskFile openOrCreate() throws IOException {
         disk.createDirectories(path.getParent());
-        try (DiskFile file = disk.exists(path) ? disk.open(path) : disk.create(path)) {
+        return disk.exists(path) ? disk.open(path) : disk.create(path);
+    }
+
+    private synchronized void fillTo(long bytes) throws IOException {
+        try (DiskFile file = openOrCreate()) {
             try {
                 FileFactory.fill(file, keptBytes, bytes);
             } finally {

@@ -80,6 +80,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
         this.metadata = metadata;
         this.parts = parts;
         this.scheduler = scheduler;
+        parts.drain().handOverMetadataBy(this::transferMetadataLeadership);
     }
 
     /** Completes when the node has left its cluster and should be stopped. */

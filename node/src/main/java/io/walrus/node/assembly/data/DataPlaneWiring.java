@@ -251,7 +251,15 @@ public final class DataPlaneWiring {
         var survey =
                 new NodeSurvey(
                         self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
-        var drain = new Drain(metadata, store, transfer, survey::liveOthers, clockNanos);
+        var drain =
+                new Drain(
+                        metadata,
+                        store,
+                        transfer,
+                        survey::liveOthers,
+                        survey::syncMillisOf,
+                        clockNanos);
+        rollover.keepAsFollowers(survey::slowNodes);
         var rebalancer =
                 new Rebalancer(
                         self,

@@ -32,6 +32,14 @@ public final class LocalFaults {
             int node, ClusterMetadata view, ObservedParts plane, SegmentStore store) {
         List<HealthReason> faults = new ArrayList<>(ofStalls(node, plane.stalls().stalled()));
         store.writeFault().ifPresent(fault -> faults.add(HealthReason.of(codeOf(fault), node)));
+        if (store.syncTimes().isOutlier()) {
+            String detail =
+                    store.syncTimes()
+                            .typicalMillis()
+                            .map("a sync takes %s ms"::formatted)
+                            .orElse("");
+            faults.add(HealthReason.of(HealthCode.DISK_SLOW, node, detail));
+        }
         List<TopicFailure> loads = plane.coordinators().failedLoads();
         List<TopicFailure> damage = damage(node, view, store).toList();
         add(faults, HealthCode.GROUP_STATE_LOST, node, only(loads, true));

@@ -425,12 +425,16 @@ final class ReplicaRepair {
                         .filter(node -> !there.contains(node) && !view.isDraining(node))
                         .sorted()
                         .toList();
+        if (others.isEmpty()) {
+            // A slow replica is better than none.
+            return store.syncTimes().isOutlier();
+        }
         List<Integer> best = ReplicaPlacement.best(view, there, others);
         // Earlier releases must come to the same choice, and take their turn by the number alone.
         long turn =
                 segment.number()
                         + (view.featureLevel() >= FeatureLevel.OPERATIONS ? topic.id() : 0);
-        return !best.isEmpty() && best.get(Math.floorMod(turn, best.size())) == self.nodeId();
+        return best.get(Math.floorMod(turn, best.size())) == self.nodeId();
     }
 
     private boolean isHeld(StoredSegment segment) {

@@ -54,8 +54,8 @@ public final class NodeSurvey {
     private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
     private final Set<Integer> answered = ConcurrentHashMap.newKeySet();
 
-    /** The other nodes that have answered the last request, each with its fault if it has one. */
-    private final Map<Integer, Optional<WriteFault>> others = new ConcurrentHashMap<>();
+    /** The other nodes that have answered the last request, each with its answer. */
+    private final Map<Integer, Host> others = new ConcurrentHashMap<>();
 
     private final Map<Integer, DiskUsage> disks = new ConcurrentHashMap<>();
     private final Map<Integer, List<String>> damage = new ConcurrentHashMap<>();
@@ -89,6 +89,7 @@ public final class NodeSurvey {
         this.clock = clock;
         clock.confirmBy(this::knowsTheTime);
         store.disk().onChange(ticker::request);
+        store.syncTimes().whileSlow(ticker::request);
     }
 
     public ClusterClock clock() {
@@ -107,7 +108,9 @@ public final class NodeSurvey {
                 Optional.of(clock.steadyMillis()),
                 disk.map(DiskUsage::storedBytes),
                 store.writeFault().map(WriteFault::label),
-                damageHere());
+                damageHere(),
+                store.syncTimes().typicalMillis(),
+                store.syncTimes().isOutlier() ? Optional.of(true) : Optional.empty());
     }
 
     /** The oldest segments come first, because a trim reaches them first. */
@@ -169,16 +172,35 @@ public final class NodeSurvey {
      */
     public SortedMap<Integer, WriteFault> writeFaults() {
         var faults = new TreeMap<Integer, WriteFault>();
-        others.forEach((node, fault) -> fault.ifPresent(found -> faults.put(node, found)));
+        others.forEach((node, host) -> faultOf(host).ifPresent(found -> faults.put(node, found)));
         store.writeFault().ifPresent(fault -> faults.put(self, fault));
         return faults;
     }
 
     /** Returns the other live nodes that answer, each with its fault if it has one. */
     public Map<Integer, Optional<WriteFault>> liveOthers() {
-        var live = new TreeMap<>(others);
+        var live = new TreeMap<Integer, Optional<WriteFault>>();
+        others.forEach((node, host) -> live.put(node, faultOf(host)));
         live.keySet().retainAll(liveNodes.get());
         return live;
+    }
+
+    /**
+     * Returns how long another node's syncs take. Idle nodes and earlier releases report nothing.
+     */
+    public Optional<Long> syncMillisOf(int node) {
+        return others.getOrDefault(node, Host.UNKNOWN).typicalSyncMillis();
+    }
+
+    /** Returns the members that are drained only because their disks are slow, in order. */
+    public List<Integer> slowNodes() {
+        return metadata.view().draining().stream().filter(this::isSlow).toList();
+    }
+
+    private boolean isSlow(int node) {
+        return node == self
+                ? store.syncTimes().isOutlier()
+                : others.getOrDefault(node, Host.UNKNOWN).diskSlow().orElse(false);
     }
 
     Set<Integer> fullDisks() {
@@ -202,7 +224,7 @@ public final class NodeSurvey {
         return store.disk().check();
     }
 
-    /** Runs while a member has never answered, or cannot write. */
+    /** Runs while a member has never answered, cannot write, or has a slow disk. */
     public Ticker ticker() {
         return ticker;
     }
@@ -213,12 +235,15 @@ public final class NodeSurvey {
         // A node that has begun to drain may have done so because it cannot write.
         Predicate<Integer> isNewlyDraining =
                 node -> view.isDraining(node) && !drainingAtLastTick.contains(node);
-        // A node that cannot write needs to know who can take over.
+        // A node that is slow or cannot write needs to know who can take over.
+        boolean needsSuccessors =
+                faulty.contains(self) || isSlow(self) || store.syncTimes().isSlow();
         Predicate<Integer> isDue =
                 node ->
                         (node != self && !answered.contains(node))
                                 || faulty.contains(node)
-                                || faulty.contains(self);
+                                || isSlow(node)
+                                || needsSuccessors;
         askOthers(isDue.or(isNewlyDraining));
         drainingAtLastTick = view.draining();
         if (fullDisks().contains(self) || !disks.containsKey(self)) {
@@ -294,15 +319,17 @@ public final class NodeSurvey {
                             host.diskTotalBytes().orElseThrow(),
                             host.logicalBytes().or(host::storedBytes).orElseThrow()));
         }
-        Optional<WriteFault> fault =
-                host.diskFull().orElse(false)
-                        ? Optional.of(WriteFault.DISK_FULL)
-                        : host.writeFault().flatMap(WriteFault::labelled);
-        others.put(node, fault);
+        others.put(node, host);
         damage.put(node, host.damagedGenerations());
-        if (fault.isPresent()) {
+        if (faultOf(host).isPresent() || isSlow(node)) {
             ticker.request();
         }
         answered.add(node);
+    }
+
+    private static Optional<WriteFault> faultOf(Host host) {
+        return host.diskFull().orElse(false)
+                ? Optional.of(WriteFault.DISK_FULL)
+                : host.writeFault().flatMap(WriteFault::labelled);
     }
 }

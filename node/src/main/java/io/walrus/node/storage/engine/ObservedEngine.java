@@ -3,6 +3,7 @@ package io.walrus.node.storage.engine;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.wal.WalObserver;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongConsumer;
 
@@ -11,11 +12,20 @@ public final class ObservedEngine implements WalObserver {
 
     private final StorageObserver observer;
     private final DiskWatch disk;
+    private final Optional<SyncTimes> syncs;
     private final LongConsumer writtenBytes;
     private final LongAdder appendedBytes = new LongAdder();
 
-    public ObservedEngine(StorageObserver observer, DiskWatch disk, LongConsumer writtenBytes) {
+    /**
+     * @param syncs empty if appends do not wait for syncs, so that their duration does not matter
+     */
+    public ObservedEngine(
+            StorageObserver observer,
+            DiskWatch disk,
+            Optional<SyncTimes> syncs,
+            LongConsumer writtenBytes) {
         this.disk = disk;
+        this.syncs = syncs;
         this.observer = observer;
         this.writtenBytes = writtenBytes;
     }
@@ -23,6 +33,9 @@ public final class ObservedEngine implements WalObserver {
     @Override
     public void appended(String topic, int entries, long bytes) {
         disk.writing();
+        if (syncs.isPresent()) {
+            syncs.get().written(bytes);
+        }
         writtenBytes.accept(bytes);
         if (topic.startsWith(SegmentStreams.WRITTEN_PREFIX)) {
             appendedBytes.add(bytes);
@@ -37,6 +50,7 @@ public final class ObservedEngine implements WalObserver {
     @Override
     public void synced(long nanos) {
         disk.progressed();
+        syncs.ifPresent(times -> times.synced(nanos));
         observer.synced(nanos);
     }
 
