@@ -20,6 +20,8 @@ import io.walrus.report.MetricsReport;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
 import io.walrus.text.JsonText;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +34,8 @@ import java.util.function.Supplier;
  * start fast.
  */
 public final class ServerConnection implements AutoCloseable {
+
+    private static final int HELLO_MILLIS_MAX = 3_000;
 
     private final Vertx vertx;
     private final WalrusClientOptions options;
@@ -48,8 +52,40 @@ public final class ServerConnection implements AutoCloseable {
     private ServerConnection(WalrusClientOptions options, FrameLimit frameLimit) {
         this.frameLimit = frameLimit;
         vertx = plainVertx(1);
-        this.options = options;
-        client = WalrusClient.create(vertx, options);
+        this.options = options.getAddresses().size() > 1 ? servingNodeFirst(options) : options;
+        client = WalrusClient.create(vertx, this.options);
+    }
+
+    /**
+     * The client would leave a cut-off node by itself, but too late for a command's only request.
+     */
+    private WalrusClientOptions servingNodeFirst(WalrusClientOptions given) {
+        var addresses = new ArrayList<>(given.getAddresses());
+        for (int i = 0; i < addresses.size() && shouldSkip(addresses.get(0), given); i++) {
+            Collections.rotate(addresses, -1);
+        }
+        return new WalrusClientOptions(given).setAddresses(addresses);
+    }
+
+    private boolean shouldSkip(String address, WalrusClientOptions given) {
+        var brief =
+                new WalrusClientOptions(given)
+                        .setAddresses(address)
+                        .setConnectRoundsMax(1)
+                        .setMetrics(ClientMetrics.NONE)
+                        .setRequestTimeoutMillis(
+                                Math.min(HELLO_MILLIS_MAX, given.getRequestTimeoutMillis()));
+        WalrusClient node = WalrusClient.create(vertx, brief);
+        return await(
+                node.send(new Command.Hello())
+                        .map(ServerConnection::hasLostLease)
+                        .otherwise(true)
+                        .andThen(answered -> node.close()));
+    }
+
+    private static boolean hasLostLease(Reply hello) {
+        return hello instanceof Reply.Json text
+                && json(text).getLong("lease_expired_millis", 0L) > 0;
     }
 
     /** A Vert.x that starts fast: some event loops, and as little else as possible. */

@@ -3,11 +3,15 @@ package io.walrus.cli.connection;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.Vertx;
 import io.walrus.cli.CliAtServer;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.cli.cluster.NodeLeaveCommand;
 import io.walrus.cli.output.ExitCode;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import io.walrus.scripted.ScriptedServer;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -65,6 +69,19 @@ class DefaultAddressTest extends CliAtServer {
                                 () -> new Object[] {new NodeLeaveCommand()}))
                 .isEqualTo(ExitCode.USAGE);
         assertThat(err.toString(UTF_8)).contains("select the node with --addr");
+    }
+
+    @Test
+    void commandSkipsAListedNodeThatHasLostItsLease() {
+        log.with("t", "first");
+        var hello = new Reply.Json("{\"lease_expired_millis\":9000}");
+        Vertx own = Vertx.vertx();
+        try (var cutOff = ScriptedServer.answering(own, request -> hello)) {
+            assertThat(runWith(cutOff.address() + "," + server.address(), "get", "t")).isZero();
+            assertThat(cutOff.received()).containsOnly(new Command.Hello());
+        } finally {
+            own.close().await();
+        }
     }
 
     private int runWith(String defaultAddress, String... arguments) {
