@@ -56,9 +56,7 @@ public final class ServerConnection implements AutoCloseable {
         client = WalrusClient.create(vertx, this.options);
     }
 
-    /**
-     * The client would leave a cut-off node by itself, but too late for a command's only request.
-     */
+    /** The client also leaves a cut-off node, but too late for a command's only request. */
     private WalrusClientOptions servingNodeFirst(WalrusClientOptions given) {
         var addresses = new ArrayList<>(given.getAddresses());
         for (int i = 0; i < addresses.size() && shouldSkip(addresses.get(0), given); i++) {
