@@ -33,8 +33,11 @@ final class ReaderCursor {
     /** Where it stands as far as this reader knows. */
     private Place committed;
 
-    /** Where the last commit without an answer may have put it; null: there is none. */
-    private Place perhaps;
+    /**
+     * The target of a commit whose outcome is unknown. That commit is repeated before any other is
+     * sent, so this reader can only have left the cursor here or at {@link #committed}.
+     */
+    private @Nullable Place perhaps;
 
     private boolean passesUnconfirmed;
     private boolean isStored;
@@ -113,7 +116,7 @@ final class ReaderCursor {
         previous.transform(
                         finished -> {
                             queuedCommit = null;
-                            return inPartition(this::commitNow);
+                            return afterUnknownCommit(this::commitNow);
                         })
                 .onComplete(done);
         return done.future();
@@ -135,13 +138,43 @@ final class ReaderCursor {
 
     /** Fails if the cursor does not stand where this reader has left it. */
     Future<Void> look() {
-        underWay = underWay.otherwiseEmpty().compose(done -> inPartition(this::lookNow));
+        // A request in flight checks the same, and a queue of checks would delay later commits.
+        if (underWay.isComplete()) {
+            underWay = afterUnknownCommit(this::lookNow);
+        }
         return underWay;
     }
 
     /** Stops using the plain name, because the topic has several partitions. */
     void namePartition() {
         topic = Partition.of(topic).name();
+    }
+
+    private Future<Void> afterUnknownCommit(Supplier<Future<Void>> request) {
+        return inPartition(() -> repeatUnknownCommit().compose(known -> request.get()));
+    }
+
+    /** Reading the cursor would not settle it, because the commit may still be on its way. */
+    private Future<Void> repeatUnknownCommit() {
+        return perhaps != null && serverSeeks
+                ? move(perhaps).recover(this::forgetIfInvalid)
+                : Future.succeededFuture();
+    }
+
+    /** A place that was lost with unsynced entries must not block the commits of later ones. */
+    private Future<Void> forgetIfInvalid(Throwable failure) {
+        if (!WalrusClientException.hasCode(failure, ErrorCode.BAD_REQUEST)
+                || PartitionCounts.isPartitioned(failure)) {
+            return Future.failedFuture(failure);
+        }
+        return client.cursor(topic, name).onSuccess(this::settleAt).mapEmpty();
+    }
+
+    private void settleAt(Place found) {
+        if (found.equals(perhaps)) {
+            standsAt(found);
+        }
+        perhaps = null;
     }
 
     /** If the topic has grown since the cursor was loaded, the cursor is that of partition 0. */
@@ -202,7 +235,7 @@ final class ReaderCursor {
                             }
                             if (place.equals(perhaps)) {
                                 standsAt(place);
-                                return move(to);
+                                return Future.succeededFuture();
                             }
                             return Future.failedFuture(failure);
                         });
