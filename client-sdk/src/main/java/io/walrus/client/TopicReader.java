@@ -322,6 +322,9 @@ public final class TopicReader implements ReadStream<Entry> {
         /** Another reader has taken over the cursor. Confined to the context. */
         private boolean isRetired;
 
+        private boolean hasPassedUnconfirmed;
+        private Future<Void> movedBack = Future.succeededFuture();
+
         @Override
         public PullStream<Entry> stream() {
             return stream;
@@ -366,9 +369,20 @@ public final class TopicReader implements ReadStream<Entry> {
         }
 
         private Future<Void> commitUnlessRetired(boolean withUnconfirmed) {
-            return isRetired
-                    ? Future.succeededFuture()
-                    : eachCursor(cursor -> cursor.commitAtEnd(withUnconfirmed));
+            if (isRetired) {
+                return Future.succeededFuture();
+            }
+            Future<Void> stored = eachCursor(cursor -> cursor.commitAtEnd(withUnconfirmed));
+            if (hasPassedUnconfirmed && !withUnconfirmed) {
+                // No later commit would repair this one, and the next reader would skip entries.
+                movedBack =
+                        stored.recover(
+                                failure ->
+                                        RetryPolicy.REPEATABLE.retry(
+                                                vertx, TopicReader.this::commit));
+            }
+            hasPassedUnconfirmed = withUnconfirmed;
+            return stored;
         }
 
         @Override
@@ -377,7 +391,7 @@ public final class TopicReader implements ReadStream<Entry> {
             Runnable stopCommitting =
                     () -> {
                         isRetired = true;
-                        eachCursor(ReaderCursor::idle).onComplete(idle);
+                        movedBack.eventually(() -> eachCursor(ReaderCursor::idle)).onComplete(idle);
                     };
             // Queued behind the confirmations that other threads have already made.
             stream.closed().onComplete(closed -> Contexts.post(context, stopCommitting));

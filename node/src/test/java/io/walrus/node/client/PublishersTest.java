@@ -23,7 +23,10 @@ import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.TypedTopic;
 import io.walrus.node.NodeFixture;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Reply;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -33,6 +36,8 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -164,6 +169,33 @@ class PublishersTest {
     void failureInAQueueAfterTheCompletionMovesTheCursorBack() {
         fill(10);
         var publisher = app.client.publisher(app.topic, options);
+        Sinks.Empty<Void> work = Sinks.empty();
+        var pipeline =
+                flowPublisherToFlux(publisher)
+                        .concatMap(entry -> work.asMono(), 32)
+                        .then()
+                        .toFuture();
+        until(() -> cursorOf(app.topic) == 10);
+
+        work.tryEmitError(bug).orThrow();
+
+        assertThat(pipeline).failsWithin(LIMIT);
+        assertThat(flowPublisherToFlux(publisher).count().block(LIMIT)).isEqualTo(10);
+    }
+
+    @Test
+    void moveBackAfterTheCompletionIsRetried() {
+        fill(10);
+        var faults = new AtomicInteger(3);
+        var unknown = new Reply.Err(ErrorCode.UNKNOWN, "no reply");
+        Predicate<Command> isLost =
+                command ->
+                        command instanceof Command.Seek seek
+                                && seek.toOffset() == 0
+                                && faults.getAndDecrement() > 0;
+        var publisher =
+                app.intercepted(command -> isLost.test(command) ? unknown : null)
+                        .publisher(app.topic, options);
         Sinks.Empty<Void> work = Sinks.empty();
         var pipeline =
                 flowPublisherToFlux(publisher)
