@@ -212,8 +212,12 @@ final class OpenTransaction implements Transaction {
             throw invalid;
         }
         return Contexts.onCaller(
-                sent.recover(cause -> Future.failedFuture(WalrusClientException.uncommitted(cause)))
+                sent.recover(cause -> Future.failedFuture(uncommitted(cause)))
                         .andThen(answer -> onAnswer(bytes, answer.cause())));
+    }
+
+    private Throwable uncommitted(Throwable cause) {
+        return TransactionSession.uncommitted(producer.id(), cause);
     }
 
     private void onAnswer(long bytes, @Nullable Throwable cause) {

@@ -4,7 +4,9 @@ import static io.walrus.client.WalrusClientException.hasCode;
 
 import io.vertx.core.Future;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionalProducer;
+import io.walrus.protocol.Verb;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -105,14 +107,30 @@ final class TransactionSession {
     }
 
     Future<?> commit() {
-        return end(true)
-                .recover(
-                        failure ->
-                                Future.failedFuture(
-                                        hasCode(failure, ErrorCode.ABORTED)
-                                                        || hasCode(failure, ErrorCode.FENCED)
-                                                ? WalrusClientException.uncommitted(failure)
-                                                : WalrusClientException.perhapsCommitted(failure)));
+        return end(true).recover(failure -> Future.failedFuture(outcomeOfCommit(failure)));
+    }
+
+    private Throwable outcomeOfCommit(Throwable failure) {
+        return hasCode(failure, ErrorCode.ABORTED) || hasCode(failure, ErrorCode.FENCED)
+                ? uncommitted(id, failure)
+                : WalrusClientException.perhapsCommitted(failure);
+    }
+
+    /**
+     * Returns the failure of a transaction that was not committed. No other client knows an
+     * anonymous id, so only a late TXINIT of this one can have fenced it, and the caller need not
+     * stop.
+     */
+    static Throwable uncommitted(String id, Throwable failure) {
+        if (!hasCode(failure, ErrorCode.FENCED) || !TransactionalProducer.isAnonymous(id)) {
+            return WalrusClientException.uncommitted(failure);
+        }
+        var aborted =
+                new Reply.Err(
+                        ErrorCode.ABORTED,
+                        "an earlier attempt to start the transaction arrived late and aborted it; run it again");
+        return WalrusClientException.uncommitted(
+                WalrusClientException.refused(Verb.Effect.REPEATABLE, aborted));
     }
 
     Future<?> abort() {

@@ -177,6 +177,30 @@ class ClientTransactionsTest {
         Awaitility.await().until(() -> await(client.cursorOffset(second, "c")) == 2);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void lateStartOnlyAbortsAnAnonymousTransaction(boolean changesAfterwards) {
+        app.fill();
+        var sent = new CopyOnWriteArrayList<Command>();
+        WalrusClient observed =
+                app.intercepted(
+                        command -> {
+                            sent.add(command);
+                            return null;
+                        });
+        var held = new HeldTransaction(observed).with(topic, "x");
+
+        assertThat(sent.get(0).verb()).isEqualTo(Verb.TXINIT);
+        await(client.send(sent.get(0)));
+        if (changesAfterwards) {
+            held.changes.commitCursor(topic, "c", Place.FIRST);
+        }
+
+        assertRefused(held.commit(), ErrorCode.ABORTED);
+        await(new HeldTransaction(observed).with(topic, "a").commit());
+        Awaitility.await().until(() -> committed(client, topic).equals(List.of("a")));
+    }
+
     @Test
     void fencedClientDoesNotTakeItsIdBack() {
         app.fill();
