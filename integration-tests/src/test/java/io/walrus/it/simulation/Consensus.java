@@ -153,7 +153,26 @@ final class Consensus {
         if (candidates.isEmpty()) {
             return;
         }
-        Member leader = time.oneOf(candidates);
+        beginTerm(time.oneOf(candidates));
+    }
+
+    /** Transfers the leadership, if this member has it, to a node that is not draining. */
+    void handOver(Member leader) {
+        List<Member> candidates =
+                running.values().stream()
+                        .filter(
+                                member ->
+                                        !member.equals(leader)
+                                                && !state().isDraining(member.process.id))
+                        .filter(member -> network.connects(leader.process.id, member.process.id))
+                        .filter(this::hasMajority)
+                        .toList();
+        if (confirmedTermOf(leader).isPresent() && !candidates.isEmpty()) {
+            beginTerm(time.oneOf(candidates));
+        }
+    }
+
+    private void beginTerm(Member leader) {
         time.note("node " + leader.process.id + " leads the metadata");
         uncommitted.subList(0, time.between(0, uncommitted.size())).forEach(this::commit);
         uncommitted.clear();
@@ -226,7 +245,7 @@ final class Consensus {
         accepted.leader()
                 .process
                 .afterNanos(
-                        time.jitter(COMMIT_NANOS),
+                        time.jitter(COMMIT_NANOS) + quorumDelayNanos(accepted.leader()),
                         () -> {
                             if (!accepted.equals(term)) {
                                 return;
@@ -247,6 +266,18 @@ final class Consensus {
                             spread(accepted.leader());
                             state().outcomeOf(proposal.id()).ifPresent(answer);
                         });
+    }
+
+    /** The time that slow and lossy links add until a majority has answered the leader. */
+    private long quorumDelayNanos(Member leader) {
+        int id = leader.process.id;
+        return running.values().stream()
+                .filter(member -> votes(member) && network.connects(id, member.process.id))
+                .mapToLong(member -> network.raftDelayNanos(id, member.process.id))
+                .sorted()
+                .skip(state().nodes().size() / 2)
+                .findFirst()
+                .orElse(0);
     }
 
     private ViewChange commit(Proposal proposal) {

@@ -72,7 +72,7 @@ final class KafkaLink {
         this.time = cluster.time;
         this.batches = cluster.batches;
         this.requests = cluster.network.new Pipe(Network.CLIENTS, nodeId);
-        this.replies = cluster.network.new Pipe(nodeId, Network.CLIENTS);
+        this.replies = requests.reverse();
         this.timeoutMillis = time.chance(0.8) ? 2_000 : Node.RPC_MILLIS + 1_000;
     }
 

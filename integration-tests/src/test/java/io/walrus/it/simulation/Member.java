@@ -133,10 +133,18 @@ final class Member implements MetadataService {
     /** The view changes at once, and listeners hear of it a moment later. */
     void advance(long version) {
         committedVersion = Math.max(committedVersion, version);
-        if (version > view.version() && !isLogStuck) {
+        if (version > view.version() && !isLogStuck && receivesLog()) {
             view = consensus.state(version);
             process.handOff(this::announce);
         }
+    }
+
+    /** The Raft log arrives on a connection that the leader opens. */
+    private boolean receivesLog() {
+        return consensus
+                .leader()
+                .filter(leader -> network.blocksRaft(leader.process.id, process.id))
+                .isEmpty();
     }
 
     private void announce() {
@@ -176,7 +184,7 @@ final class Member implements MetadataService {
                                             leader,
                                             proposal,
                                             outcome ->
-                                                    network.send(
+                                                    network.reply(
                                                             leader.process,
                                                             process,
                                                             () -> answered(outcome, result))));
@@ -222,7 +230,7 @@ final class Member implements MetadataService {
                                         consensus.confirm(
                                                 leader,
                                                 version ->
-                                                        network.send(
+                                                        network.reply(
                                                                 leader.process,
                                                                 process,
                                                                 () -> {
@@ -279,7 +287,7 @@ final class Member implements MetadataService {
                 .renew(leader, holder, wantsLease)
                 .ifPresent(
                         renewal ->
-                                network.send(
+                                network.reply(
                                         leader.process,
                                         process,
                                         () -> renewed(renewal, deadlineNanos)));

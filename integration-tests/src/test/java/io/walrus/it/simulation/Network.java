@@ -3,12 +3,14 @@ package io.walrus.it.simulation;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
  * The links between machines, each of which can be cut or slowed in one direction. Clients are
  * machine 0. As with TCP, bytes wait while a link is cut, so they may arrive long after their
- * sender has given up.
+ * sender has given up. A {@link Fault} affects one direction of one port.
  */
 final class Network {
 
@@ -20,7 +22,35 @@ final class Network {
     private static final long LATENCY_NANOS = 150_000;
     private static final int RETRANSMIT_MILLIS = 200;
 
+    private static final int BACKOFFS_MAX = 9;
+
+    enum Port {
+        /** Clients, forwarded requests and replication. */
+        DATA,
+        /** Raft and leases. */
+        RAFT
+    }
+
+    /** What happens to the traffic from one machine to another. */
+    sealed interface Fault {
+        /** No packet arrives, which stops the connections that either machine has opened. */
+        record Blocked() implements Fault {}
+
+        /** The sender's connections to the port hang, while those that the receiver opens work. */
+        record Firewalled() implements Fault {}
+
+        /** Every message is this late. */
+        record Slow(int millis) implements Fault {}
+
+        /** Lost packets are retransmitted with backoff, and later messages wait for them. */
+        record Lossy(double probability) implements Fault {}
+    }
+
+    private record Link(Port port, int from, int to) {}
+
     final Timeline time;
+    private final Map<Link, Fault> faults = new HashMap<>();
+    private final Map<Link, Backlog> raftBacklogs = new HashMap<>();
     private final boolean[][] isCut;
     private final int[][] delayMillisMax;
 
@@ -43,6 +73,30 @@ final class Network {
         delayMillisMax[from][to] = from == to ? 0 : millisMax;
     }
 
+    /** Gives one direction of a link a fault until {@link #heal}; no ports means both. */
+    void impair(int from, int to, Fault fault, Port... ports) {
+        if (from == to) {
+            return;
+        }
+        for (Port port : ports.length == 0 ? Port.values() : ports) {
+            faults.put(new Link(port, from, to), fault);
+        }
+    }
+
+    /** Impairs what a node sends to all other nodes. Clients are not affected. */
+    void impairFrom(int node, Fault fault, Port... ports) {
+        for (int other = 1; other < isCut.length; other++) {
+            impair(node, other, fault, ports);
+        }
+    }
+
+    /** Impairs what all other nodes send to a node. Clients are not affected. */
+    void impairTo(int node, Fault fault, Port... ports) {
+        for (int other = 1; other < isCut.length; other++) {
+            impair(other, node, fault, ports);
+        }
+    }
+
     /** Makes the new connections from a machine to a node reach another one; 0 ends that. */
     void misdirect(int from, int meant, int reached) {
         staleNames[from][meant] = reached;
@@ -54,6 +108,7 @@ final class Network {
     }
 
     void heal() {
+        faults.clear();
         for (int from = 0; from < isCut.length; from++) {
             Arrays.fill(isCut[from], false);
             Arrays.fill(delayMillisMax[from], 0);
@@ -61,19 +116,62 @@ final class Network {
         }
     }
 
+    /** Whether a Raft request from one node to another gets a reply. */
     boolean connects(int one, int other) {
-        return !isCut[one][other] && !isCut[other][one];
+        return !isCut[one][other] && !isCut[other][one] && !blocksRaft(one, other);
     }
 
-    /** Sends a message that may be overtaken, and that is lost if the link is cut. */
+    /** Whether a {@link Fault} stops the Raft connection that one node opens to another. */
+    boolean blocksRaft(int one, int other) {
+        return blocks(new Link(Port.RAFT, one, other), one)
+                || blocks(new Link(Port.RAFT, other, one), one);
+    }
+
+    /** Draws the time that faults add to a Raft request and its reply. */
+    long raftDelayNanos(int one, int other) {
+        return delayNanos(new Link(Port.RAFT, one, other))
+                + delayNanos(new Link(Port.RAFT, other, one));
+    }
+
+    /** Sends a Raft request that may be overtaken, and that is lost if the link is cut. */
     void send(NodeProcess from, NodeProcess to, Runnable arrived) {
-        time.at(
-                time.nanos() + latencyNanos(from.id, to.id),
+        sendRaft(from.id, to, from.id, arrived);
+    }
+
+    /** Answers a Raft request, on the connection that its sender has opened. */
+    void reply(NodeProcess from, NodeProcess to, Runnable arrived) {
+        sendRaft(from.id, to, to.id, arrived);
+    }
+
+    private void sendRaft(int from, NodeProcess to, int opener, Runnable arrived) {
+        var link = new Link(Port.RAFT, from, to.id);
+        Runnable deliver =
                 () -> {
-                    if (!isCut[from.id][to.id]) {
+                    if (!isCut[from][to.id] && !blocks(link, opener)) {
                         to.run(arrived);
                     }
-                });
+                };
+        raftBacklogs
+                .computeIfAbsent(link, Backlog::new)
+                .add(() -> time.at(time.nanos() + latencyNanos(from, to.id), deliver));
+    }
+
+    /** Whether a fault stops this direction of a connection that {@code opener} has opened. */
+    private boolean blocks(Link link, int opener) {
+        int acceptor = opener == link.from() ? link.to() : link.from();
+        return faults.get(link) instanceof Fault.Blocked
+                || faults.get(new Link(link.port(), opener, acceptor)) instanceof Fault.Firewalled;
+    }
+
+    private long delayNanos(Link link) {
+        Fault fault = faults.get(link);
+        long millis = fault instanceof Fault.Slow slow ? slow.millis() : 0;
+        if (fault instanceof Fault.Lossy lossy) {
+            for (int lost = 0; lost < BACKOFFS_MAX && time.chance(lossy.probability()); lost++) {
+                millis += (long) RETRANSMIT_MILLIS << lost;
+            }
+        }
+        return TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
     private long latencyNanos(int from, int to) {
@@ -85,18 +183,56 @@ final class Network {
         return time.jitter(LATENCY_NANOS) + extra;
     }
 
-    /** One direction of a connection. */
+    /** The messages that a slow or lossy link delays, in order. */
+    private final class Backlog {
+        private final Link link;
+        private long lastDueNanos = -1;
+
+        Backlog(Link link) {
+            this.link = link;
+        }
+
+        void add(Runnable send) {
+            long nanos = delayNanos(link);
+            if (nanos == 0 && lastDueNanos < time.nanos()) {
+                send.run();
+            } else {
+                lastDueNanos = Math.max(lastDueNanos, time.nanos() + nanos);
+                time.at(lastDueNanos, send);
+            }
+        }
+    }
+
+    /** One direction of a connection to a data port. */
     final class Pipe {
         private final int from;
         private final int to;
+        private final int opener;
+        private final Backlog backlog;
         private final Deque<Runnable> messages = new ArrayDeque<>();
 
+        /** Opens a connection, and is the direction of its requests. */
         Pipe(int from, int to) {
+            this(from, to, from);
+        }
+
+        private Pipe(int from, int to, int opener) {
             this.from = from;
             this.to = to;
+            this.opener = opener;
+            this.backlog = new Backlog(new Link(Port.DATA, from, to));
+        }
+
+        /** Creates the other direction of this connection. */
+        Pipe reverse() {
+            return new Pipe(to, from, opener);
         }
 
         void send(Runnable arrived) {
+            backlog.add(() -> enqueue(arrived));
+        }
+
+        private void enqueue(Runnable arrived) {
             messages.add(arrived);
             if (messages.size() == 1) {
                 transmit();
@@ -109,7 +245,7 @@ final class Network {
         }
 
         private void deliver(int count) {
-            if (isCut[from][to]) {
+            if (isCut[from][to] || blocks(backlog.link, opener)) {
                 time.afterMillis(time.between(1, RETRANSMIT_MILLIS), this::transmit);
                 return;
             }

@@ -259,6 +259,10 @@ final class Node {
                         cluster,
                         member,
                         new HealthCheck.Parts(plane.observed(), store, peers, memory));
+        plane.membership()
+                .drain()
+                .handOverMetadataBy(
+                        () -> process.handOff(() -> cluster.consensus.handOver(member)));
         Maintenance maintenance = plane.routing().maintenance();
         member.onChange(maintenance::onChange);
         maintenance.start();

@@ -75,7 +75,7 @@ final class Socket {
                         ? Optional.empty()
                         : Optional.of(new SessionlessThrottle(server.quotas, server.plane()));
         this.requests = network.new Pipe(from, server.id());
-        this.replies = network.new Pipe(server.id(), from);
+        this.replies = requests.reverse();
         server.whenReset(
                 () ->
                         replies.send(
