@@ -192,7 +192,7 @@ public sealed interface Command extends Request {
      *   <li>{@code write_fault}: Why this node cannot write: {@code log_failed}, {@code disk_full}
      *       or {@code disk_hangs}. It is present only while the node cannot write.
      *   <li>{@code typical_sync_millis}: How long this node's recent syncs took, if it is known.
-     *   <li>{@code disk_slow}: Present while this node is drained because its syncs are slow.
+     *   <li>{@code sickness}: Why this node cannot lead, such as {@code disk_slow}.
      *   <li>{@code damaged_generations}: This node's damaged merged or compacted segments, if it
      *       has any.
      *   <li>{@code disk_forecast}: A sentence that says when this node's disk will be full and what

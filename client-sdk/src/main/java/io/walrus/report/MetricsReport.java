@@ -101,7 +101,7 @@ public record MetricsReport(
      * @param damagedGenerations some of its damaged merged or compacted segments, each as {@code
      *     TOPICID.SEGMENT.GENERATION}
      * @param typicalSyncMillis how long its recent syncs took, if appends wait for them
-     * @param diskSlow present while it is drained because its syncs are slow
+     * @param sickness why it cannot lead, as a health code such as {@code disk_slow}
      */
     public record Host(
             Optional<Long> clockMillis,
@@ -114,7 +114,7 @@ public record MetricsReport(
             Optional<String> writeFault,
             @ReportJson.OmitEmpty List<String> damagedGenerations,
             Optional<Long> typicalSyncMillis,
-            Optional<Boolean> diskSlow)
+            Optional<String> sickness)
             implements ReportJson.Inline {
 
         /** The report of a node that has not measured anything. */

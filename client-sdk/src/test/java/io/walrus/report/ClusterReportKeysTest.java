@@ -25,7 +25,7 @@ final class ClusterReportKeysTest {
                  "retention":"all","feature_level":9,"disk_forecast":"f","clock_millis":1,
                  "disk_free_bytes":0,"disk_full":false,"disk_total_bytes":2,"logical_bytes":3,
                  "steady_clock_millis":4,"stored_bytes":5,"write_fault":"w","damaged_generations":["1.2.3"],
-                 "typical_sync_millis":6,"disk_slow":true,
+                 "typical_sync_millis":6,"sickness":"disk_slow",
                  "clock_skew_millis":0,"clock_warning":"w",
                  "rebalance":{"pending_bytes":1,"pending_leaders":2,"moved_bytes":3,"moved_segments":4,
                    "leader_transfers":5,"dropped_replicas":6,"misplaced_segments":7,"waiting_for":"w"},

@@ -38,6 +38,7 @@ import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.SickNodes;
 import io.walrus.node.task.Stalls;
 import io.walrus.report.GroupReport;
 import io.walrus.report.MetricsReport;
@@ -237,6 +238,11 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
         return wiring.observed()
                 .map(plane -> plane.survey().report())
                 .orElse(MetricsReport.Host.UNKNOWN);
+    }
+
+    @Override
+    public SickNodes sickNodes() {
+        return wiring.observed().map(plane -> plane.survey().sickNodes()).orElseGet(SickNodes::new);
     }
 
     @Override

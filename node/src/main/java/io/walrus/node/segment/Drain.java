@@ -7,6 +7,7 @@ import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.SyncTimes;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.task.MaintainedPart;
+import io.walrus.node.task.Sickness;
 import io.walrus.node.task.Ticker;
 import java.lang.System.Logger.Level;
 import java.util.List;
@@ -34,6 +35,7 @@ public final class Drain implements MaintainedPart {
     /** A rollover that began before the disk hung never ends, so the transfer is begun again. */
     private static final int TICKS_PER_TRANSFER = 6;
 
+    private final int self;
     private final MetadataService metadata;
     private final SegmentStore store;
     private final LeadershipTransfer transfer;
@@ -58,12 +60,14 @@ public final class Drain implements MaintainedPart {
      * @param syncMillisOf how long the syncs of one of them take
      */
     public Drain(
+            int self,
             MetadataService metadata,
             SegmentStore store,
             LeadershipTransfer transfer,
             Supplier<Map<Integer, Optional<WriteFault>>> others,
             IntFunction<Optional<Long>> syncMillisOf,
             LongSupplier clockNanos) {
+        this.self = self;
         this.metadata = metadata;
         this.store = store;
         this.transfer = transfer;
@@ -82,7 +86,7 @@ public final class Drain implements MaintainedPart {
     /** Drains this node until {@link #undo}; completes like {@link MetadataService#drain}. */
     public synchronized CompletionStage<Void> request() {
         isRequested = true;
-        store.syncTimes().setOutlier(false);
+        store.sickNodes().setOwn(self, Optional.empty());
         return metadata.drain();
     }
 
@@ -105,7 +109,7 @@ public final class Drain implements MaintainedPart {
 
     private boolean tick() {
         boolean isPending = decide();
-        if (!store.syncTimes().isOutlier()) {
+        if (store.sickNodes().own().isEmpty()) {
             slowTicks = 0;
         } else if (slowTicks++ % TICKS_PER_TRANSFER == 0) {
             // It is repeated, because a drained node can win an election.
@@ -135,7 +139,12 @@ public final class Drain implements MaintainedPart {
                                 syncs),
                         clockNanos.getAsLong());
         // A node that is about to stop or leave must not be given new replicas.
-        times.setOutlier(policy.isDrainedAsSlow() && !isRequested);
+        store.sickNodes()
+                .setOwn(
+                        self,
+                        policy.isDrainedAsSlow() && !isRequested
+                                ? Optional.of(Sickness.DISK_SLOW)
+                                : Optional.empty());
         if (policy.needsSyncs(clockNanos.getAsLong())) {
             times.probe();
         }

@@ -173,7 +173,8 @@ public final class Rollover implements MaintainedPart {
      * A rollover needs several syncs on this node, whereas a quorum of followers needs none here.
      */
     private boolean isSealedFasterByOthers(Leadership led) {
-        return store.syncTimes().isOutlier() && toSeal(led).filter(this::hasLiveQuorum).isPresent();
+        return store.sickNodes().own().isPresent()
+                && toSeal(led).filter(this::hasLiveQuorum).isPresent();
     }
 
     private boolean hasLiveQuorum(SegmentMetadata segment) {

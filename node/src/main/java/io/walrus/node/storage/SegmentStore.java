@@ -45,6 +45,7 @@ import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.SickNodes;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.Wal;
@@ -93,6 +94,7 @@ public final class SegmentStore {
     private final ClusterClock clock;
     private final DiskWatch disk;
     private final SyncTimes syncTimes;
+    private final SickNodes sickNodes = new SickNodes();
     private final ProducerMemory producerMemory = new ProducerMemory();
     private final RemoteStore remote = new RemoteStore();
     private final FailingWork failingWork = new FailingWork();
@@ -432,6 +434,10 @@ public final class SegmentStore {
 
     public DiskWatch disk() {
         return disk;
+    }
+
+    public SickNodes sickNodes() {
+        return sickNodes;
     }
 
     public SyncTimes syncTimes() {

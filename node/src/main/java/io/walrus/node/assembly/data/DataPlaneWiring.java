@@ -253,6 +253,7 @@ public final class DataPlaneWiring {
                         self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
         var drain =
                 new Drain(
+                        self.nodeId(),
                         metadata,
                         store,
                         transfer,

@@ -32,7 +32,7 @@ public final class LocalFaults {
             int node, ClusterMetadata view, ObservedParts plane, SegmentStore store) {
         List<HealthReason> faults = new ArrayList<>(ofStalls(node, plane.stalls().stalled()));
         store.writeFault().ifPresent(fault -> faults.add(HealthReason.of(codeOf(fault), node)));
-        if (store.syncTimes().isOutlier()) {
+        if (store.sickNodes().own().isPresent()) {
             String detail =
                     store.syncTimes()
                             .typicalMillis()

@@ -20,6 +20,7 @@ import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.DiskUsage;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.SickNodes;
 import io.walrus.node.task.Stalls;
 import io.walrus.report.GroupReport;
 import io.walrus.report.MetricsReport;
@@ -88,6 +89,10 @@ public interface NodeStatus {
 
     /** This node's part of such a check; the client port must be open. */
     CompletionStage<NodeCondition> condition();
+
+    default SickNodes sickNodes() {
+        return new SickNodes();
+    }
 
     /** This node's progress in rebalancing. */
     default RebalanceReport rebalancing() {

@@ -11,6 +11,8 @@ import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.SickNodes;
+import io.walrus.node.task.Sickness;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
 import io.walrus.report.MetricsReport.Host;
@@ -92,6 +94,10 @@ public final class NodeSurvey {
         store.syncTimes().whileSlow(ticker::request);
     }
 
+    public SickNodes sickNodes() {
+        return store.sickNodes();
+    }
+
     public ClusterClock clock() {
         return clock;
     }
@@ -110,7 +116,7 @@ public final class NodeSurvey {
                 store.writeFault().map(WriteFault::label),
                 damageHere(),
                 store.syncTimes().typicalMillis(),
-                store.syncTimes().isOutlier() ? Optional.of(true) : Optional.empty());
+                store.sickNodes().own().map(Sickness::label));
     }
 
     /** The oldest segments come first, because a trim reaches them first. */
@@ -198,9 +204,7 @@ public final class NodeSurvey {
     }
 
     private boolean isSlow(int node) {
-        return node == self
-                ? store.syncTimes().isOutlier()
-                : others.getOrDefault(node, Host.UNKNOWN).diskSlow().orElse(false);
+        return store.sickNodes().of(node).isPresent();
     }
 
     Set<Integer> fullDisks() {
@@ -282,7 +286,7 @@ public final class NodeSurvey {
                 continue;
             }
             if (!liveNodes.get().contains(id) && !metadata.view().isDraining(id)) {
-                others.remove(id);
+                forget(id);
             } else if (asking.add(id)) {
                 long sentMillis = clock.monotonicMillis();
                 Stages.onSuccess(
@@ -299,7 +303,7 @@ public final class NodeSurvey {
     private void record(int node, long sentMillis, Optional<String> json) {
         long roundTripMillis = clock.monotonicMillis() - sentMillis;
         if (json.isEmpty() || roundTripMillis > ClusterClock.TOLERANCE_MILLIS) {
-            others.remove(node);
+            forget(node);
             return;
         }
         Host host = ReportJson.read(JsonText.parseObject(json.get()), Host.class);
@@ -320,11 +324,17 @@ public final class NodeSurvey {
                             host.logicalBytes().or(host::storedBytes).orElseThrow()));
         }
         others.put(node, host);
+        store.sickNodes().set(node, host.sickness().flatMap(Sickness::labelled));
         damage.put(node, host.damagedGenerations());
         if (faultOf(host).isPresent() || isSlow(node)) {
             ticker.request();
         }
         answered.add(node);
+    }
+
+    private void forget(int node) {
+        others.remove(node);
+        store.sickNodes().set(node, Optional.empty());
     }
 
     private static Optional<WriteFault> faultOf(Host host) {

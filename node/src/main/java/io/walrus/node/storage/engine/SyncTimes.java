@@ -45,7 +45,6 @@ public final class SyncTimes {
     private int periodSyncs;
     private long lastSyncNanos;
     private boolean isProbing;
-    private volatile boolean isOutlier;
 
     /**
      * @param log runs {@link io.walrus.wal.Wal#probeSync}
@@ -67,15 +66,6 @@ public final class SyncTimes {
     /** Whether the syncs are slow, regardless of those of other nodes. */
     public boolean isSlow() {
         return typicalMillis().orElse(0L) >= SLOW_MILLIS;
-    }
-
-    /** Whether this node is drained only because its syncs are much slower than the others'. */
-    public boolean isOutlier() {
-        return isOutlier;
-    }
-
-    public void setOutlier(boolean value) {
-        isOutlier = value;
     }
 
     /** Adds a listener that runs after each sample while the syncs are slow. It must not block. */
