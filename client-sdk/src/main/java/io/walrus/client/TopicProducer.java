@@ -208,8 +208,7 @@ final class TopicProducer {
     /** The node would refuse these too, but only one for each round of recovery. */
     private void refuseUnrouted(int partitions) {
         for (PendingAppend append : appends.waiting()) {
-            if ((!append.isOutcomeUnknown() || append.isResumed())
-                    && !TopicName.hasPartition(append.plain.topic())) {
+            if ((!append.isOutcomeUnknown() || append.isResumed()) && isUnrouted(append)) {
                 fail(
                         append,
                         WalrusClientException.refused(
@@ -217,6 +216,12 @@ final class TopicProducer {
                                 Partition.refusal(append.plain.verb(), topic, partitions)));
             }
         }
+    }
+
+    /** Whether it has the plain name of a topic that had several partitions at the last lookup. */
+    private boolean isUnrouted(PendingAppend append) {
+        return TopicName.hasPartition(partitionName)
+                && !TopicName.hasPartition(append.plain.topic());
     }
 
     private void onLookupFailed(Throwable cause) {
@@ -298,6 +303,12 @@ final class TopicProducer {
                 && appends.sentCount() < sentMax
                 && !appends.isConditionalSent()) {
             PendingAppend append = appends.firstWaiting();
+            if (isUnrouted(append)) {
+                // If the node's refusal were lost, the repetition would store it in this partition.
+                // The next lookup refuses it, unless the topic was recreated with one partition.
+                recover();
+                return;
+            }
             if (!isNumberingSupported) {
                 send(append, append.plain);
             } else if (connection.compressedBytesMax() > 0) {

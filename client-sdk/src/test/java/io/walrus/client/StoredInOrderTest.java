@@ -6,11 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Request;
 import io.walrus.scripted.ScriptedServer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -25,6 +30,40 @@ class StoredInOrderTest {
     @AfterEach
     void closeVertx() {
         await(vertx.close());
+    }
+
+    @Test
+    void lostRefusalOfAPlainNameDoesNotSendTheAppendToPartitionZero() {
+        var partitions = new AtomicInteger(2);
+        ScriptedServer server =
+                ScriptedServer.start(
+                        vertx,
+                        (conversation, request) ->
+                                loseRefusals(conversation, request, partitions.get()));
+        WalrusClient client =
+                WalrusClient.create(
+                        vertx, new WalrusClientOptions().setAddresses(server.address()));
+        await(client.append("t@0", Buffer.buffer("a")));
+
+        Future<Place> unrouted = client.append("t", Buffer.buffer("b"));
+
+        await(unrouted.otherwiseEmpty());
+        assertThat(WalrusClientException.partitionsIn(unrouted.cause())).hasValue(2);
+        // The topic is created again.
+        partitions.set(1);
+        await(client.append("t", Buffer.buffer("c")));
+    }
+
+    private static void loseRefusals(
+            ScriptedServer.Conversation conversation, Request request, int partitions) {
+        if (!(request instanceof Command.AppendNumbered append)) {
+            conversation.reply(
+                    new Reply.Json("{\"current_segment\":1,\"partitions\":" + partitions + "}"));
+        } else if (partitions > 1 && append.topic().equals("t")) {
+            conversation.close();
+        } else {
+            conversation.reply(new Reply.Place(1, 0));
+        }
     }
 
     @ParameterizedTest

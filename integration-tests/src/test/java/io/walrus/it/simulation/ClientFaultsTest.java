@@ -124,8 +124,6 @@ class ClientFaultsTest {
         var places = new ArrayList<Future<RecordPlace>>();
         for (String value : values) {
             places.add(client.appendRecord(topic, TopicRecord.of("key", value)));
-            // A fault can reorder appends while the client is still learning of the partitions.
-            await(places.get(0));
         }
         await(Future.join(places));
 
