@@ -27,6 +27,7 @@ final class OpenTransaction implements Transaction {
 
     private final TransactionRequests requests;
     private final Context eventLoop;
+    private final TransactionSession session;
     private final TransactionalProducer producer;
     private final Runnable onFirstChange;
     private final Map<String, TransactionAppends> partitions = new ConcurrentHashMap<>();
@@ -41,10 +42,14 @@ final class OpenTransaction implements Transaction {
      * @param onFirstChange runs on the event loop
      */
     OpenTransaction(
-            TransactionRequests requests, TransactionalProducer producer, Runnable onFirstChange) {
+            TransactionRequests requests,
+            TransactionSession session,
+            TransactionalProducer producer,
+            Runnable onFirstChange) {
         this.onFirstChange = onFirstChange;
         this.requests = requests;
         this.eventLoop = requests.eventLoop;
+        this.session = session;
         this.producer = producer;
     }
 
@@ -212,12 +217,8 @@ final class OpenTransaction implements Transaction {
             throw invalid;
         }
         return Contexts.onCaller(
-                sent.recover(cause -> Future.failedFuture(uncommitted(cause)))
+                sent.recover(cause -> Future.failedFuture(session.uncommitted(cause)))
                         .andThen(answer -> onAnswer(bytes, answer.cause())));
-    }
-
-    private Throwable uncommitted(Throwable cause) {
-        return TransactionSession.uncommitted(producer.id(), cause);
     }
 
     private void onAnswer(long bytes, @Nullable Throwable cause) {

@@ -66,9 +66,17 @@ final class TransactionRequests implements RetryPolicy.Timer {
                 : likely;
     }
 
-    Future<Epoch> init(String id, int timeoutMillis) {
-        var init = new TransactionCommand.Init(id, timeoutMillis);
-        return nextEpoch(init).recover(failure -> Future.failedFuture(explained(init, failure)));
+    /** Omits the instance if the node is too old for it. */
+    Future<Epoch> init(String id, int timeoutMillis, long instance) {
+        var init = new TransactionCommand.Init(id, timeoutMillis, instance);
+        return nextEpoch(init)
+                .recover(
+                        failure ->
+                                instance != 0
+                                                && WalrusClientException.hasCode(
+                                                        failure, ErrorCode.BAD_REQUEST)
+                                        ? init(id, timeoutMillis, 0)
+                                        : Future.failedFuture(explained(init, failure)));
     }
 
     private static Throwable explained(TransactionCommand.Init init, Throwable failure) {

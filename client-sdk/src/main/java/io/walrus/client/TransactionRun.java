@@ -103,7 +103,8 @@ final class TransactionRun<T> {
         cancelTimer.run();
         // As in the cluster, the time before the first change is free, so that slow work can go
         // there.
-        var open = new OpenTransaction(requests, producer, () -> startTimer(timeoutMillis));
+        var open =
+                new OpenTransaction(requests, session, producer, () -> startTimer(timeoutMillis));
         transaction = open;
         // Checked afterwards, so that a concurrent close cannot miss the transaction.
         if (isEnding.get() || outcome().isComplete()) {

@@ -8,6 +8,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionalProducer;
 import io.walrus.protocol.Verb;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,12 @@ final class TransactionSession {
     private final boolean isAnonymous;
     private int timeoutMillis;
     private @Nullable TransactionalProducer producer;
+
+    /**
+     * Keeps a late TXINIT from fencing this session. It is 0 for an anonymous id, which relies on
+     * each TXINIT starting a new epoch.
+     */
+    private long instance;
 
     /** Whether the coordinator may have left the producer's epoch, or have changes in it. */
     private boolean isInDoubt;
@@ -56,9 +63,7 @@ final class TransactionSession {
             return Future.succeededFuture(last);
         }
         if (last == null || isAnonymous) {
-            producer = null;
-            timeoutMillis = wantedTimeoutMillis;
-            return noted(requests.init(id, timeoutMillis));
+            return noted(init(wantedTimeoutMillis));
         }
         return timeoutMillis == wantedTimeoutMillis
                 ? resume(requests::finish)
@@ -66,6 +71,17 @@ final class TransactionSession {
                         new IllegalArgumentException(
                                 "all transactions with the id '%s' must have its timeout of %d ms, got %d"
                                         .formatted(id, timeoutMillis, wantedTimeoutMillis)));
+    }
+
+    /** The old epoch is dropped, because even a request that fails may have fenced it. */
+    private Future<TransactionRequests.Epoch> init(int wantedTimeoutMillis) {
+        // A coordinator keeps the timeout of an instance's first request.
+        if (!isAnonymous && timeoutMillis != wantedTimeoutMillis) {
+            instance = Math.max(1, UUID.randomUUID().getLeastSignificantBits() & Long.MAX_VALUE);
+        }
+        producer = null;
+        timeoutMillis = wantedTimeoutMillis;
+        return requests.init(id, timeoutMillis, instance);
     }
 
     /** Whether the id's earlier transactions are known to have taken effect everywhere. */
@@ -101,7 +117,7 @@ final class TransactionSession {
                                         return end.apply(last, true);
                                     }
                                     return hasCode(failure, ErrorCode.FORGOTTEN)
-                                            ? requests.init(id, timeoutMillis)
+                                            ? init(timeoutMillis)
                                             : Future.failedFuture(failure);
                                 }));
     }
@@ -112,17 +128,17 @@ final class TransactionSession {
 
     private Throwable outcomeOfCommit(Throwable failure) {
         return hasCode(failure, ErrorCode.ABORTED) || hasCode(failure, ErrorCode.FENCED)
-                ? uncommitted(id, failure)
+                ? uncommitted(failure)
                 : WalrusClientException.perhapsCommitted(failure);
     }
 
     /**
      * Returns the failure of a transaction that was not committed. No other client knows an
      * anonymous id, so only a late TXINIT of this one can have fenced it, and the caller need not
-     * stop.
+     * stop. Any thread may call this.
      */
-    static Throwable uncommitted(String id, Throwable failure) {
-        if (!hasCode(failure, ErrorCode.FENCED) || !TransactionalProducer.isAnonymous(id)) {
+    Throwable uncommitted(Throwable failure) {
+        if (!hasCode(failure, ErrorCode.FENCED) || !isAnonymous) {
             return WalrusClientException.uncommitted(failure);
         }
         var aborted =

@@ -71,6 +71,11 @@ final class Arguments {
         return number;
     }
 
+    /** Reads a last argument that may be omitted. */
+    long numberOrZero() {
+        return words.isLast() ? 0 : number();
+    }
+
     /** All that is left, byte for byte. */
     Buffer payload() {
         rest(

@@ -33,11 +33,25 @@ public interface TransactionCommand extends Command.OfTransactions {
     /**
      * Takes over a transactional id. This fences its previous holder, and aborts that holder's open
      * transaction. The JSON reply has the {@code producer} id and the {@code epoch}.
+     *
+     * @param instance a random positive number that identifies the sender, or 0. From feature level
+     *     12 on, a second request with the same number fences nobody. It returns the current epoch,
+     *     or {@code FENCED} if another producer has taken the id. Nodes before version 0.6.0 refuse
+     *     a positive number with {@code BAD_REQUEST}
      */
-    record Init(String id, int timeoutMillis) implements WithId {
+    record Init(String id, int timeoutMillis, long instance) implements WithId {
         public Init {
             TransactionalProducer.checkId(id);
             TransactionalProducer.checkTimeout(timeoutMillis);
+            if (instance < 0) {
+                throw new IllegalArgumentException(
+                        "the instance must be at least 0, got " + instance);
+            }
+        }
+
+        /** Creates a request that fences the holder each time it arrives. */
+        public Init(String id, int timeoutMillis) {
+            this(id, timeoutMillis, 0);
         }
 
         @Override

@@ -14,12 +14,13 @@ final class TransactionVerbs {
                     Group.WORK,
                     Access.TOKEN,
                     ReplyForm.JSON,
-                    "TXINIT <id> <timeoutMillis>",
+                    "TXINIT <id> <timeoutMillis> [<instance>]",
                     in ->
                             new TransactionCommand.Init(
-                                    TransactionalProducer.readId(in), in.integer()),
-                    (it, out) ->
-                            TransactionalProducer.writeId(it.id(), out).number(it.timeoutMillis()));
+                                    TransactionalProducer.readId(in),
+                                    in.integer(),
+                                    in.numberOrZero()),
+                    TransactionVerbs::writeInit);
 
     static final VerbRow<TransactionCommand.AppendRecords> TXAPPEND =
             new VerbRow<>(
@@ -209,6 +210,13 @@ final class TransactionVerbs {
                     (it, out) -> out.number(it.segment()));
 
     private TransactionVerbs() {}
+
+    private static void writeInit(TransactionCommand.Init init, ArgumentWriter out) {
+        TransactionalProducer.writeId(init.id(), out).number(init.timeoutMillis());
+        if (init.instance() != 0) {
+            out.number(init.instance());
+        }
+    }
 
     private static String outcome(boolean commits) {
         return commits ? "commit" : "abort";

@@ -486,6 +486,7 @@ class RoundTripTest {
         List<Buffer> records = List.of(RecordFormat.encode(TopicRecord.of("key", id)));
         return Arbitraries.of(
                 new TransactionCommand.Init(id, 1_000),
+                new TransactionCommand.Init(id, 1_000, Long.MAX_VALUE),
                 new TransactionCommand.AppendRecords(
                         topic, segment, producer, flag, segment, records),
                 new TransactionCommand.CommitCursor(topic, "name", segment, number, producer),

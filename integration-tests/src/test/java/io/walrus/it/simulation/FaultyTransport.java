@@ -11,8 +11,6 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.protocol.TransactionCommand;
-import io.walrus.protocol.TransactionalProducer;
 import io.walrus.protocol.Verb;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -85,9 +83,7 @@ final class FaultyTransport implements CommandTransport, InProcessLink {
             case REFUSED -> error(ErrorCode.NO_LEADER);
             case LOST_REQUEST -> unanswered(Kind.CONNECTION_LOST, command);
             case LATE_REQUEST -> {
-                if (!takesOverANamedId(command)) {
-                    late.add(new LateRequest(command, sentCount + step.delay()));
-                }
+                late.add(new LateRequest(command, sentCount + step.delay()));
                 yield unanswered(Kind.TIMED_OUT, command);
             }
             case LOST_REPLY ->
@@ -96,12 +92,6 @@ final class FaultyTransport implements CommandTransport, InProcessLink {
             case LATE_REPLY ->
                     node.send(command).compose(reply -> vertx.timer(step.delay()).map(reply));
         };
-    }
-
-    /** If it arrived late, a coordinator could not distinguish it from a successor's request. */
-    private static boolean takesOverANamedId(Command command) {
-        return command instanceof TransactionCommand.Init init
-                && !TransactionalProducer.isAnonymous(init.id());
     }
 
     /** Delivers the remaining late requests, and awaits all that are not long polls. */

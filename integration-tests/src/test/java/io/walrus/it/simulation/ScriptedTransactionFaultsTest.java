@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -52,6 +53,24 @@ final class ScriptedTransactionFaultsTest {
                     test.failOver(ofCoordinator ? test.coordinator() : test.leader());
 
                     test.assertBothRead("a");
+                });
+    }
+
+    @Test
+    void repeatedStartIsRecognizedAfterTheUpgradeAndAFailover() {
+        run(
+                test -> {
+                    var init = new TransactionCommand.Init(test.id, 60_000, 5);
+                    // An older node could not read the instance, so it is dropped.
+                    Reply beforeUpgrade = test.clients.insist(init);
+                    assertThat(test.clients.insist(init)).isNotEqualTo(beforeUpgrade);
+
+                    test.cluster.levels.upgrade(FeatureLevel.RESILIENCE);
+                    test.heal();
+                    Reply first = test.send(test.bystander(), init);
+                    test.failOver(test.coordinator());
+
+                    assertThat(test.clients.insist(init)).isEqualTo(first);
                 });
     }
 

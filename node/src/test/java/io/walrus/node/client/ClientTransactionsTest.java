@@ -32,6 +32,7 @@ import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.TransactionCommand;
+import io.walrus.protocol.TransactionalProducer;
 import io.walrus.protocol.Verb;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -202,9 +203,50 @@ class ClientTransactionsTest {
     }
 
     @Test
-    void fencedClientDoesNotTakeItsIdBack() {
+    void lateStartDoesNotDisturbANamedTransaction() {
         app.fill();
+        var sent = new CopyOnWriteArrayList<Command>();
+        WalrusClient observed =
+                app.intercepted(
+                        command -> {
+                            sent.add(command);
+                            return null;
+                        });
+        var held =
+                new HeldTransaction(observed, new TransactionOptions().setTransactionalId(topic))
+                        .with(topic, "a");
+
+        assertThat(sent.get(0).verb()).isEqualTo(Verb.TXINIT);
+        await(client.send(sent.get(0)));
+
+        await(held.commit());
+    }
+
+    @Test
+    void olderNodeGetsAStartWithoutAnInstance() {
+        app.fill();
+        var refusal =
+                new Reply.Err(ErrorCode.BAD_REQUEST, "timeoutMillis must be the last argument");
+        WalrusClient older =
+                app.intercepted(
+                        command ->
+                                command instanceof TransactionCommand.Init init
+                                                && init.instance() != 0
+                                        ? refusal
+                                        : null);
         var named = new TransactionOptions().setTransactionalId(topic);
+
+        await(older.transaction(named, tx -> tx.append(topic, Buffer.buffer("a"))));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void fencedClientDoesNotTakeItsIdBack(boolean looksAnonymous) {
+        app.fill();
+        var named =
+                new TransactionOptions()
+                        .setTransactionalId(
+                                looksAnonymous ? TransactionalProducer.anonymousId() : topic);
         var old = new HeldTransaction(client, named).with(topic, "x");
         var successor = new HeldTransaction(app.connect(), named).with(topic, "a");
         assertRefused(old.commit(), ErrorCode.FENCED);

@@ -89,7 +89,7 @@ public final class TransactionHandlers implements VerbTable.Feature {
 
     CompletionStage<Reply> init(TransactionCommand.Init init, String user) {
         return transactions
-                .init(init.id(), init.timeoutMillis(), null, user)
+                .init(init.id(), init.timeoutMillis(), null, user, init.instance())
                 .thenApply(first -> replyOf(first, false));
     }
 

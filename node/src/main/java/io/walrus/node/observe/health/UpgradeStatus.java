@@ -72,7 +72,7 @@ public record UpgradeStatus(
                             "0.5.0"),
                     new Level(
                             FeatureLevel.RESILIENCE,
-                            "counting uploads as pending until they can be attached, attaching safely from the cluster's own object store, merging uploaded segments that stay local, and recording which work queues are native",
+                            "counting uploads as pending until they can be attached, attaching safely from the cluster's own object store, merging uploaded segments that stay local, recognizing a repeated start of a transactional producer, and recording which work queues are native",
                             "0.6.0"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {

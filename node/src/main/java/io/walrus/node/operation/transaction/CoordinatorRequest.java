@@ -28,12 +28,13 @@ public sealed interface CoordinatorRequest {
     /** Matches whichever transaction an epoch has. */
     long ANY = 0;
 
-    /** An exempt user is omitted, because version 0.4.0 refuses the field. */
+    /** An exempt user and the instance 0 are omitted, because older versions refuse the fields. */
     record Init(
             String id,
             int timeoutMillis,
             @Nullable TransactionalProducer expected,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) String user)
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String user,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long instance)
             implements CoordinatorRequest {
         public Init {
             user = Objects.requireNonNullElse(user, Shares.EXEMPT);

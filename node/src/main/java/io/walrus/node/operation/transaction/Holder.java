@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * The producer that holds a transactional id.
@@ -20,19 +21,24 @@ import java.util.function.LongSupplier;
  *     whose reply was lost must not be reported as failed because its producer has since been
  *     fenced
  * @param user who last initialized the id; exempt below {@link FeatureLevel#OWNERSHIP}
+ * @param instances the senders of the latest takeovers, this holder first, with 0 for one that did
+ *     not identify itself; empty until one does, which needs {@link FeatureLevel#RESILIENCE}
  */
 record Holder(
         TransactionalProducer producer,
         int timeoutMillis,
         long usedMillis,
         List<Ending> endings,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) String user)
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) String user,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Long> instances)
         implements TransactionRecord {
 
     private static final int ENDINGS_MAX = 7;
+    static final int INSTANCES_MAX = 4;
 
     Holder {
         user = Objects.requireNonNullElse(user, Shares.EXEMPT);
+        instances = Objects.requireNonNullElse(instances, List.of());
     }
 
     /** How an epoch's latest transaction ended. */
@@ -71,7 +77,8 @@ record Holder(
                         timeoutMillis,
                         usedMillis,
                         endings.stream().map(Ending::withoutLoss).toList(),
-                        user)
+                        user,
+                        instances)
                 : this;
     }
 
@@ -100,7 +107,8 @@ record Holder(
                 timeoutMillis,
                 nowMillis,
                 List.copyOf(kept.subList(Math.max(0, kept.size() - ENDINGS_MAX), kept.size())),
-                user);
+                user,
+                instances);
     }
 
     /**
@@ -114,7 +122,20 @@ record Holder(
                 nextTimeoutMillis,
                 nowMillis,
                 (fences ? closed.allFenced() : closed).endings,
-                nextUser);
+                nextUser,
+                instances);
+    }
+
+    /** Records who has taken the id. */
+    Holder takenBy(long instance) {
+        if (instance == 0 && instances.isEmpty()) {
+            return this;
+        }
+        List<Long> latest =
+                Stream.concat(Stream.of(instance), instances.stream())
+                        .limit(INSTANCES_MAX)
+                        .toList();
+        return new Holder(producer, timeoutMillis, usedMillis, endings, user, latest);
     }
 
     /** Kafka's clients never expect the highest epoch, so the producer id changes before it. */
@@ -123,7 +144,7 @@ record Holder(
                 producer.epoch() < Short.MAX_VALUE - 1
                         ? producer.at(producer.epoch() + 1)
                         : new TransactionalProducer(producer.id(), newProducerId.getAsLong(), 0);
-        return new Holder(next, timeoutMillis, usedMillis, endings, user);
+        return new Holder(next, timeoutMillis, usedMillis, endings, user, instances);
     }
 
     /** Explains why a producer has no open transaction. */
@@ -156,6 +177,7 @@ record Holder(
                 timeoutMillis,
                 usedMillis,
                 endings.stream().map(Ending::asFenced).toList(),
-                user);
+                user,
+                instances);
     }
 }

@@ -82,11 +82,16 @@ final class TransactionRules {
             makeRoomForId(init.user());
             return put(
                     new Holder(
-                            new TransactionalProducer(init.id(), newProducerId(), 0),
-                            init.timeoutMillis(),
-                            now,
-                            List.of(),
-                            init.user()));
+                                    new TransactionalProducer(init.id(), newProducerId(), 0),
+                                    init.timeoutMillis(),
+                                    now,
+                                    List.of(),
+                                    init.user(),
+                                    List.of())
+                            .takenBy(init.instance()));
+        }
+        if (init.instance() != 0 && holder.instances().contains(init.instance())) {
+            return initAgain(holder, init.instance());
         }
         TransactionalProducer expected = init.expected();
         if (expected != null && !expected.equals(holder.producer())) {
@@ -100,9 +105,21 @@ final class TransactionRules {
                 state.openOf(holder.producer())
                         .map(open -> decide(open, Result.ABORTED))
                         .orElse(holder);
-        return put(
+        Holder next =
                 idle.restarted(expected == null, init.timeoutMillis(), init.user(), now)
-                        .inNextEpoch(this::newProducerId));
+                        .inNextEpoch(this::newProducerId);
+        return put(expected == null ? next.takenBy(init.instance()) : next);
+    }
+
+    /** A copy of a request may arrive late, and must fence neither its sender nor a successor. */
+    private static TransactionalProducer initAgain(Holder holder, long instance) {
+        if (holder.instances().get(0) != instance) {
+            throw new RefusedException(
+                    ErrorCode.FENCED,
+                    "another producer has taken the transactional id '%s' since this one started; stop this producer, or give each one its own id"
+                            .formatted(TransactionalProducer.shown(holder.producer().id())));
+        }
+        return holder.producer();
     }
 
     long join(CoordinatorRequest.Join join) {

@@ -14,6 +14,7 @@ import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Shares;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
 import io.walrus.report.PartitionStatus;
 import java.util.Arrays;
@@ -96,10 +97,24 @@ public final class Transactions implements Participants.Coordinators {
      */
     public CompletionStage<TransactionalProducer> init(
             String id, int timeoutMillis, @Nullable TransactionalProducer expected, String user) {
-        boolean isCharged = metadata.view().featureLevel() >= FeatureLevel.OWNERSHIP;
+        return init(id, timeoutMillis, expected, user, 0);
+    }
+
+    /** Likewise, but each {@linkplain TransactionCommand.Init instance} takes the id only once. */
+    public CompletionStage<TransactionalProducer> init(
+            String id,
+            int timeoutMillis,
+            @Nullable TransactionalProducer expected,
+            String user,
+            long instance) {
+        int level = metadata.view().featureLevel();
         var init =
                 new CoordinatorRequest.Init(
-                        id, timeoutMillis, expected, isCharged ? user : Shares.EXEMPT);
+                        id,
+                        timeoutMillis,
+                        expected,
+                        level >= FeatureLevel.OWNERSHIP ? user : Shares.EXEMPT,
+                        level >= FeatureLevel.RESILIENCE ? instance : 0);
         return prepare()
                 .thenCompose(
                         ready ->

@@ -27,6 +27,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TransactionRulesTest {
 
@@ -50,7 +52,8 @@ class TransactionRulesTest {
 
         assertRefused(ErrorCode.FENCED, () -> join(next));
         assertRefused(ErrorCode.FENCED, () -> end(next, false));
-        assertRefused(ErrorCode.FENCED, () -> rules.init(new Init("id", 1, next, Shares.EXEMPT)));
+        assertRefused(
+                ErrorCode.FENCED, () -> rules.init(new Init("id", 1, next, Shares.EXEMPT, 0)));
     }
 
     @Test
@@ -83,14 +86,14 @@ class TransactionRulesTest {
         assertRefused(ErrorCode.ABORTED, () -> join(producer));
         assertRefused(ErrorCode.ABORTED, () -> end(producer, true));
         assertThat(end(producer, false))
-                .isEqualTo(rules.init(new Init("id", 1, producer, Shares.EXEMPT)))
+                .isEqualTo(rules.init(new Init("id", 1, producer, Shares.EXEMPT, 0)))
                 .isEqualTo(producer.at(1));
     }
 
     @Test
     void producerIdChangesWhenTheEpochsRunOut() {
         TransactionalProducer last = init("id").at(Short.MAX_VALUE - 1);
-        state.apply(new Holder(last, 1, 0, List.of(), Shares.EXEMPT));
+        state.apply(new Holder(last, 1, 0, List.of(), Shares.EXEMPT, List.of()));
         join(last);
 
         TransactionalProducer next = end(last, true);
@@ -297,24 +300,85 @@ class TransactionRulesTest {
     @Test
     void userOfAnIdKeepsItsFormatAndIsOmittedIfExempt() throws IOException {
         List<TransactionRecord> change =
-                List.of(new Holder(new TransactionalProducer("id", 7, 0), 1, 2, List.of(), "shop"));
-        try (var in = getClass().getResourceAsStream("holder-level-11.json")) {
+                List.of(
+                        new Holder(
+                                new TransactionalProducer("id", 7, 0),
+                                1,
+                                2,
+                                List.of(),
+                                "shop",
+                                List.of()));
+        assertFormat("holder-level-11.json", change, FeatureLevel.OWNERSHIP);
+        assertThat(TransactionJson.encode(new Init("id", 1, null, Shares.EXEMPT, 0)).toString())
+                .doesNotContain("user", "instance");
+    }
+
+    @Test
+    void instancesKeepTheirFormat() throws IOException {
+        List<TransactionRecord> change =
+                List.of(
+                        new Holder(
+                                new TransactionalProducer("id", 7, 0),
+                                1,
+                                2,
+                                List.of(),
+                                "shop",
+                                List.of(0L, 5L)));
+        assertFormat("holder-level-12.json", change, FeatureLevel.RESILIENCE);
+    }
+
+    @Test
+    void lateInitDoesNotFenceItsSender() {
+        init("id");
+        TransactionalProducer producer = end(initBy(5), false);
+        join(producer);
+
+        assertThat(initBy(5)).isEqualTo(producer);
+        end(producer, true);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 6})
+    void lateInitDoesNotTakeTheIdBack(long other) {
+        TransactionalProducer zombie = initBy(5);
+        TransactionalProducer successor = initBy(other);
+
+        assertRefused(ErrorCode.FENCED, () -> initBy(5));
+        assertRefused(ErrorCode.FENCED, () -> join(zombie));
+        join(successor);
+    }
+
+    @Test
+    void onlyTheLatestInstancesAreStored() {
+        init("id");
+        init("id");
+        assertThat(state.holder("id").orElseThrow().instances()).isEmpty();
+
+        IntStream.range(1, 10).forEach(this::initBy);
+        assertThat(state.holder("id").orElseThrow().instances()).hasSize(Holder.INSTANCES_MAX);
+    }
+
+    private void assertFormat(String file, List<TransactionRecord> change, int level)
+            throws IOException {
+        try (var in = getClass().getResourceAsStream(file)) {
             Buffer golden =
                     Buffer.buffer(
                             "\1" + new String(in.readAllBytes(), StandardCharsets.UTF_8).strip());
-            assertThat(TransactionRecord.encode(change, FeatureLevel.OWNERSHIP)).isEqualTo(golden);
+            assertThat(TransactionRecord.encode(change, level)).isEqualTo(golden);
             assertThat(TransactionRecord.decode(golden)).isEqualTo(change);
         }
-        assertThat(TransactionJson.encode(new Init("id", 1, null, Shares.EXEMPT)).toString())
-                .doesNotContain("user");
+    }
+
+    private TransactionalProducer initBy(long instance) {
+        return rules.init(new Init("id", 60_000, null, Shares.EXEMPT, instance));
     }
 
     private TransactionalProducer initAs(String user, String id) {
-        return rules.init(new Init(id, 60_000, null, user));
+        return rules.init(new Init(id, 60_000, null, user, 0));
     }
 
     private TransactionalProducer init(String id) {
-        return rules.init(new Init(id, 60_000, null, Shares.EXEMPT));
+        return rules.init(new Init(id, 60_000, null, Shares.EXEMPT, 0));
     }
 
     private long join(TransactionalProducer producer) {
