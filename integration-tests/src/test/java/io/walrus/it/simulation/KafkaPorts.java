@@ -25,29 +25,33 @@ import org.apache.kafka.common.protocol.ApiMessage;
 final class KafkaPorts {
 
     private static final int PUBLISH_MILLIS = 1_000;
-    private static final KafkaOptions OPTIONS =
-            new KafkaOptions(
-                    new ProtocolOptions(1 << 20, 1_000, 4, 16 << 20, 600_000, 30_000, 30_000),
-                    Node.RPC_MILLIS,
-                    false,
-                    1,
-                    1_000,
-                    1 << 20,
-                    0);
 
     final Cluster cluster;
     private final Timeline time;
     private final IntFunction<KafkaAddress> addresses;
     private final Map<Node, SocketlessListener> listeners = new HashMap<>();
+    private final KafkaOptions options;
 
     KafkaPorts(Cluster cluster) {
-        this(cluster, nodeId -> new KafkaAddress("node", nodeId));
+        this(cluster, false);
+    }
+
+    KafkaPorts(Cluster cluster, boolean createsTopics) {
+        this(cluster, nodeId -> new KafkaAddress("node", nodeId), createsTopics);
     }
 
     /**
      * @param addresses returns the address that a node advertises
      */
     KafkaPorts(Cluster cluster, IntFunction<KafkaAddress> addresses) {
+        this(cluster, addresses, false);
+    }
+
+    private KafkaPorts(
+            Cluster cluster, IntFunction<KafkaAddress> addresses, boolean createsTopics) {
+        var connections = new ProtocolOptions(1 << 20, 1_000, 4, 16 << 20, 600_000, 30_000, 30_000);
+        this.options =
+                new KafkaOptions(connections, Node.RPC_MILLIS, createsTopics, 1, 1_000, 1 << 20, 0);
         this.addresses = addresses;
         this.cluster = cluster;
         this.time = cluster.time;
@@ -71,6 +75,8 @@ final class KafkaPorts {
                         node.plane().requests(),
                         member,
                         member::live,
+                        node.store().sickNodes(),
+                        () -> node.process().nanoTime() - member.leaseDeadlineNanos(),
                         node.process(),
                         node.memory,
                         node.gate(),
@@ -82,7 +88,7 @@ final class KafkaPorts {
                                     "the simulation has no Raft group");
                         },
                         new LogDirectory("log", member.holder, node.store())),
-                OPTIONS,
+                options,
                 address,
                 node.process().newThread(),
                 time.random());

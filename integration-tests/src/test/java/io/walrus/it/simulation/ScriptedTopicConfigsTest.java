@@ -117,6 +117,24 @@ final class ScriptedTopicConfigsTest {
                 });
     }
 
+    @Test
+    void nodeWithASlowDiskCountsTowardsTheRequiredReplicas() {
+        run(
+                Map.of("min.insync.replicas", "3"),
+                (script, partition) -> {
+                    Node slow = script.cluster.machine(1).running().orElseThrow();
+                    slow.setSyncMillis(200);
+                    for (int batch = 0; batch < 60; batch++) {
+                        send(script, partition, 1);
+                        time.runFor(250);
+                    }
+                    assertThat(script.cluster.consensus.state().draining()).containsExactly(1);
+
+                    store(script, partition, 1);
+                    slow.setSyncMillis(0);
+                });
+    }
+
     private static List<Long> sealedCounts(KafkaPartition partition) {
         return partition.records.metadata().segments().stream()
                 .map(SegmentMetadata::count)

@@ -64,7 +64,7 @@ final class ShareConsumers {
     final Set<Integer> nodesWithWholeBatches = new TreeSet<>();
 
     private final Clients clients;
-    private final KafkaPorts ports;
+    final KafkaPorts ports;
     private final Timeline time;
     private final int index;
 

@@ -552,6 +552,8 @@ public final class NodeWiring {
                         plane.requests(),
                         Upgrades.guard(metadata),
                         metadata::liveNodes,
+                        store.sickNodes(),
+                        this::leaselessNanos,
                         scheduler,
                         memory,
                         leasedWrites,

@@ -44,6 +44,14 @@ final class Frame {
         return bytes.getShort(0) == ApiKeys.PRODUCE.id;
     }
 
+    boolean changesTransaction() {
+        short key = bytes.getShort(0);
+        return key == ApiKeys.INIT_PRODUCER_ID.id
+                || key == ApiKeys.ADD_PARTITIONS_TO_TXN.id
+                || key == ApiKeys.ADD_OFFSETS_TO_TXN.id
+                || key == ApiKeys.END_TXN.id;
+    }
+
     /** The frame's own reservation, which also owns all that the request's handler reserves. */
     Reservation memory() {
         return memory;

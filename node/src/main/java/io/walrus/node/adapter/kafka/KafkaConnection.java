@@ -81,12 +81,14 @@ final class KafkaConnection implements FrameReader.Owner {
     private final RequestRunner runner;
     private final ProducerReconnect reconnect;
     private final KafkaThrottle throttle;
+    private final Eviction eviction = new Eviction();
     private final AtomicBoolean isTurnScheduled = new AtomicBoolean();
 
     private final Deque<Frame> waiting = new ArrayDeque<>();
     private final Deque<Exchange> started = new ArrayDeque<>();
     private final StoreWaits storeWaits = new StoreWaits(this::scheduleTurn);
     private boolean isProducing;
+    private boolean isChangingTransaction;
     private long inFlightBytes;
     private long unsentBytes;
 
@@ -243,6 +245,9 @@ final class KafkaConnection implements FrameReader.Owner {
     }
 
     private boolean mayStart(Frame frame) {
+        if (isOpen && eviction.isDue()) {
+            return false;
+        }
         if (frame.isProduce() && !authentication.expectsRawToken()) {
             return started.isEmpty() || (isProducing && !started.getLast().holdsLaterOnes());
         }
@@ -276,6 +281,7 @@ final class KafkaConnection implements FrameReader.Owner {
         var exchange = new Exchange(frame.length());
         started.add(exchange);
         isProducing = frame.isProduce();
+        isChangingTransaction = frame.changesTransaction();
         runner.run(
                 frame,
                 replies,
@@ -421,6 +427,22 @@ final class KafkaConnection implements FrameReader.Owner {
                 && isOver(activeNanos, OFFSETS_SILENCE_MILLIS, now)
                 && shared.outages().isCurrentOrRecent()) {
             abort();
+        } else if (!isUnauthenticated()) {
+            checkEviction(now);
+        }
+    }
+
+    /**
+     * A change of a transaction is always awaited, which the node's own timeout limits. Otherwise,
+     * it could be forwarded after the producer has continued elsewhere, and end the next
+     * transaction or fence the producer.
+     */
+    private void checkEviction(long now) {
+        String listener = authentication.gate().login().origin().listener();
+        eviction.observe(shared.stateOnListener().apply(listener), now);
+        boolean mayClose = started.isEmpty() || (eviction.isOverdue() && !isChangingTransaction);
+        if (eviction.isDue() && mayClose && unsentBytes == 0) {
+            abort(eviction.reason());
         }
     }
 

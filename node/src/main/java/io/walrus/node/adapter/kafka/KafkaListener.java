@@ -106,13 +106,16 @@ public final class KafkaListener implements KafkaFrontEnd {
                                         node.self().nodeId(),
                                         listener,
                                         address,
-                                        node.liveNodes())));
+                                        node.liveNodes(),
+                                        node.sickNodes(),
+                                        node.leaselessNanos())));
         var services =
                 new KafkaServices(
                         node.self(),
                         node.plane(),
                         node.metadata(),
                         node.liveNodes(),
+                        node.sickNodes(),
                         node.scheduler(),
                         node.memory(),
                         node.gate(),
@@ -143,7 +146,10 @@ public final class KafkaListener implements KafkaFrontEnd {
                         new Outages(
                                 () -> node.metadata().view().nodes().keySet(),
                                 node.liveNodes(),
-                                node.scheduler()::nanoTime));
+                                node.scheduler()::nanoTime),
+                        listener ->
+                                Objects.requireNonNull(brokers.get(listener))
+                                        .state(node.metadata().view()));
         shared = opened;
         return opened;
     }

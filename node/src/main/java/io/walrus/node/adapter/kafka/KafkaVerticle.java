@@ -6,6 +6,7 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.node.adapter.kafka.api.BrokerState;
 import io.walrus.node.adapter.tcp.ClientProgress;
 import io.walrus.node.adapter.tcp.ListeningPort;
 import io.walrus.node.adapter.tcp.NettyChannel;
@@ -20,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +40,8 @@ final class KafkaVerticle extends VerticleBase {
             ConnectionCounts counts,
             Scheduler clock,
             ConnectionLog log,
-            Outages outages) {}
+            Outages outages,
+            Function<String, BrokerState> stateOnListener) {}
 
     private static final long CHECKS_PER_LIMIT = 4;
 

@@ -13,11 +13,13 @@ import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.SickNodes;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Serves Kafka clients for one node. The methods are called in the order of their declaration. */
@@ -26,6 +28,7 @@ public interface KafkaFrontEnd {
     /**
      * The parts of the node that the listener uses.
      *
+     * @param leaselessNanos the time since this node's lease expired; negative while it has one
      * @param access the rules that are currently in force
      * @param connections counts the connections of the native port and the Kafka port together
      */
@@ -34,6 +37,8 @@ public interface KafkaFrontEnd {
             AdapterParts plane,
             MetadataService metadata,
             Supplier<Set<Integer>> liveNodes,
+            SickNodes sickNodes,
+            LongSupplier leaselessNanos,
             Scheduler scheduler,
             NodeMemory memory,
             WriteGate gate,

@@ -14,6 +14,7 @@ import io.vertx.core.Vertx;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.ChangeAccess;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.node.adapter.kafka.api.BrokerState;
 import io.walrus.node.adapter.kafka.api.KafkaApi;
 import io.walrus.node.adapter.kafka.api.KafkaReply;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
@@ -616,7 +617,8 @@ class KafkaConnectionTest {
                                 counts,
                                 clock,
                                 new ConnectionLog(clock::nanoTime),
-                                new Outages(Set::of, Set::of, clock::nanoTime)),
+                                new Outages(Set::of, Set::of, clock::nanoTime),
+                                listener -> BrokerState.SERVING),
                         new ListeningPort("", LoginMethod.DEFAULTS, "127.0.0.1", 0, () -> null));
         KafkaCluster.await(vertx.deployVerticle(verticle));
         port = verticle.port();

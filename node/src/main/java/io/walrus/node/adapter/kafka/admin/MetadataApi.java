@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.adapter.kafka.api.Brokers;
+import io.walrus.node.adapter.kafka.api.ClientLibrary;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
@@ -39,7 +40,7 @@ import org.apache.kafka.common.requests.MetadataRequest;
 
 /**
  * Answers Metadata and DescribeCluster. Every node accepts administrative requests, so each names
- * itself as the controller.
+ * itself as the controller while it can serve.
  */
 final class MetadataApi {
 
@@ -86,7 +87,8 @@ final class MetadataApi {
             KafkaRequest request, DescribeClusterResponseData reply, boolean isCurrent) {
         ClusterMetadata view = services.metadata().view();
         Brokers brokers = services.brokers(request);
-        List<Node> live = brokers.listing(view, isCurrent).all();
+        Brokers.Listing listing = brokers.listing(view, isCurrent);
+        List<Node> live = listing.all();
         boolean listsFenced = request.data(DescribeClusterRequestData.class).includeFencedBrokers();
         for (Node broker : listsFenced ? brokers.members(view) : live) {
             reply.brokers()
@@ -98,12 +100,24 @@ final class MetadataApi {
                                     .setPort(broker.port())
                                     .setRack(broker.rack()));
         }
-        return reply.setClusterId(view.clusterId()).setControllerId(services.nodeId());
+        return reply.setClusterId(view.clusterId()).setControllerId(controllerOf(request, listing));
+    }
+
+    /**
+     * Sarama fails a call if the controller is down, and an unknown library might too. A cut-off
+     * node cannot rule that out, so it only disconnects such a client.
+     */
+    private int controllerOf(KafkaRequest request, Brokers.Listing listing) {
+        return switch (ClientLibrary.of(request)) {
+            case JAVA, LIBRDKAFKA, FRANZ_GO -> listing.controllerId();
+            case SARAMA, OTHER ->
+                    services.isCutOff(request) ? services.nodeId() : listing.controllerId();
+        };
     }
 
     /** Continues on the event loop, so that a large reply does not hold up a metadata thread. */
     private CompletionStage<Boolean> catchUp(KafkaRequest request) {
-        return RequestParts.onEventLoop(request, services.metadata().catchUp());
+        return RequestParts.onEventLoop(request, services.catchUpUnlessCutOff(request));
     }
 
     private static List<MetadataRequestTopic> askedTopics(KafkaRequest request) {
@@ -147,7 +161,8 @@ final class MetadataApi {
                 }
             }
         }
-        if (toCreate.isEmpty()) {
+        // A client that should leave needs the list of brokers now, and asks one of them again.
+        if (toCreate.isEmpty() || services.state(request).evictsClients()) {
             return CompletableFuture.completedStage(errors);
         }
         CompletionStage<?> created =
@@ -185,7 +200,7 @@ final class MetadataApi {
         var reply =
                 new MetadataResponseData()
                         .setClusterId(view.clusterId())
-                        .setControllerId(services.nodeId());
+                        .setControllerId(controllerOf(request, brokers));
         for (Node broker : brokers.all()) {
             reply.brokers()
                     .add(

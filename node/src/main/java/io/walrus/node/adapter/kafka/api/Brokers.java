@@ -4,11 +4,14 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.task.SickNodes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Node;
 
@@ -19,30 +22,62 @@ import org.apache.kafka.common.Node;
  */
 public final class Brokers {
 
+    /** In a smaller cluster, the other nodes have no majority without this one. */
+    private static final int REPLACEABLE_MEMBERS_MIN = 3;
+
     private final int nodeId;
     private final String listener;
     private final KafkaAddress advertised;
     private final Supplier<Set<Integer>> liveNodes;
+    private final SickNodes sickNodes;
+    private final LongSupplier leaselessNanos;
     private final AtomicInteger referrals = new AtomicInteger();
 
     public Brokers(
             int nodeId,
             String listener,
             KafkaAddress advertised,
-            Supplier<Set<Integer>> liveNodes) {
+            Supplier<Set<Integer>> liveNodes,
+            SickNodes sickNodes,
+            LongSupplier leaselessNanos) {
         this.nodeId = nodeId;
         this.listener = listener;
         this.advertised = advertised;
         this.liveNodes = liveNodes;
+        this.sickNodes = sickNodes;
+        this.leaselessNanos = leaselessNanos;
+    }
+
+    /** Returns this node's state. It keeps serving unless another broker could take its clients. */
+    public BrokerState state(ClusterMetadata view) {
+        BrokerState state = BrokerState.of(leaselessNanos.getAsLong(), sickNodes.own());
+        boolean isReplaceable =
+                switch (state) {
+                    case SERVING -> false;
+                    case UNLISTED, AVOIDED ->
+                            view.isDraining(nodeId) && hasOtherBroker(view, liveNodes.get());
+                    case CUT_OFF ->
+                            view.nodes().size() >= REPLACEABLE_MEMBERS_MIN
+                                    && hasOtherBroker(view, view.nodes().keySet());
+                };
+        return isReplaceable ? state : BrokerState.SERVING;
+    }
+
+    private boolean hasOtherBroker(ClusterMetadata view, Set<Integer> nodes) {
+        return nodes.stream().anyMatch(id -> id != nodeId && addressOf(view, id).isPresent());
     }
 
     /**
-     * Returns the brokers in the order of their ids. This node is always among them. A node that
-     * knows of no live node, such as a Raft leader that has lost its majority, lists every member.
+     * Returns the brokers in the order of their ids. This node is among them unless it is drained
+     * as sick. A node that knows of no live node, as during an election, lists every member that is
+     * not sick.
      */
     public List<Node> all(ClusterMetadata view) {
         Set<Integer> live = liveNodes.get();
-        return among(view, live.isEmpty() ? view.nodes().keySet() : live);
+        boolean listsItself = state(view).isListed();
+        IntPredicate listsOther =
+                live.isEmpty() ? id -> sickNodes.of(id).isEmpty() : live::contains;
+        return among(view, id -> id == nodeId ? listsItself : listsOther.test(id));
     }
 
     /**
@@ -50,38 +85,49 @@ public final class Brokers {
      *
      * @param leaders those of them that may be named as the leader of a partition
      */
-    public record Listing(List<Node> all, List<Node> leaders) {}
+    public record Listing(List<Node> all, List<Node> leaders, int controllerId) {}
 
     /**
      * Returns the brokers to tell a client about. A node that is cut off cannot know which nodes
      * are live, so it lists them all. Clients connect only to leaders, so it also names another
      * node as the leader of every partition, a different one each time, until the client finds the
-     * majority.
+     * majority. The controller changes too. This node gets a turn at that, because librdkafka
+     * describes topics through the controller, and the others may be down.
      *
      * @param isCurrent whether this node has just caught up with a majority
      */
     public Listing listing(ClusterMetadata view, boolean isCurrent) {
+        BrokerState state = state(view);
+        if (!state.isListed()) {
+            List<Node> healthy = all(view);
+            return new Listing(healthy, healthy, healthy.get(0).id());
+        }
         List<Node> all = isCurrent ? all(view) : members(view);
         List<Node> others = all.stream().filter(broker -> broker.id() != nodeId).toList();
         if (isCurrent || others.isEmpty()) {
-            return new Listing(all, all);
+            return new Listing(all, all, nodeId);
         }
-        int turn = Math.floorMod(referrals.getAndIncrement(), others.size());
-        return new Listing(all, List.of(others.get(turn)));
+        int turn = referrals.getAndIncrement();
+        int controllerId = state == BrokerState.CUT_OFF ? inTurn(all, turn).id() : nodeId;
+        return new Listing(all, List.of(inTurn(others, turn)), controllerId);
+    }
+
+    private static Node inTurn(List<Node> brokers, int turn) {
+        return brokers.get(Math.floorMod(turn, brokers.size()));
     }
 
     /** Returns the brokers together with those that are down or draining. */
     public List<Node> members(ClusterMetadata view) {
-        return among(view, view.nodes().keySet());
+        return among(view, id -> true);
     }
 
-    private List<Node> among(ClusterMetadata view, Set<Integer> live) {
+    private List<Node> among(ClusterMetadata view, IntPredicate isListed) {
         var brokers = new ArrayList<Node>();
         for (int id : view.nodes().keySet()) {
-            if (id == nodeId) {
-                brokers.add(broker(view, id, advertised));
-            } else if (live.contains(id)) {
-                addressOf(view, id).ifPresent(address -> brokers.add(broker(view, id, address)));
+            if (isListed.test(id)) {
+                Optional<KafkaAddress> known =
+                        id == nodeId ? Optional.of(advertised) : addressOf(view, id);
+                known.ifPresent(address -> brokers.add(broker(view, id, address)));
             }
         }
         return brokers.isEmpty() ? List.of(broker(view, nodeId, advertised)) : brokers;

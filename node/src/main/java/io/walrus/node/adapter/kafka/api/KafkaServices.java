@@ -11,9 +11,12 @@ import io.walrus.node.storage.LogDirectory;
 import io.walrus.node.storage.write.WriteGate;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.SickNodes;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -31,6 +34,7 @@ public record KafkaServices(
         AdapterParts plane,
         MetadataService metadata,
         Supplier<Set<Integer>> liveNodes,
+        SickNodes sickNodes,
         Scheduler scheduler,
         NodeMemory memory,
         WriteGate gate,
@@ -49,6 +53,19 @@ public record KafkaServices(
     /** Returns the brokers of the listener that a request has arrived on. */
     public Brokers brokers(KafkaRequest request) {
         return Objects.requireNonNull(brokersByListener.get(request.listener()));
+    }
+
+    public BrokerState state(KafkaRequest request) {
+        return brokers(request).state(metadata.view());
+    }
+
+    public boolean isCutOff(KafkaRequest request) {
+        return state(request) == BrokerState.CUT_OFF;
+    }
+
+    /** Catches up for a request that a stale view can also answer, before its connection closes. */
+    public CompletionStage<Boolean> catchUpUnlessCutOff(KafkaRequest request) {
+        return isCutOff(request) ? CompletableFuture.completedStage(false) : metadata.catchUp();
     }
 
     public DataPlane dataPlane() {

@@ -6,6 +6,9 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.PartitionReplicas;
+import io.walrus.node.task.Sickness;
+import java.util.HashSet;
+import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Applies {@code min.insync.replicas} where it asks for more than every append needs anyway. */
@@ -22,7 +25,16 @@ final class InSyncReplicas {
             return;
         }
         ClusterMetadata view = services.metadata().view();
-        var replicas = PartitionReplicas.of(view, partition, services.liveNodes().get());
+        var storing = new HashSet<>(services.liveNodes().get());
+        // A node that is drained because of a slow disk remains a replica.
+        view.draining().stream()
+                .filter(
+                        node ->
+                                services.sickNodes()
+                                        .of(node)
+                                        .equals(Optional.of(Sickness.DISK_SLOW)))
+                .forEach(storing::add);
+        var replicas = PartitionReplicas.of(view, partition, storing);
         long needed = Math.min(configured, replicas.all().size());
         int inSync = replicas.inSync().size();
         if (needed > segment.ackQuorum() && inSync < needed) {

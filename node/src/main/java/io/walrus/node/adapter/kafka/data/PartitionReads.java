@@ -23,7 +23,8 @@ import org.apache.kafka.common.protocol.Errors;
  * changes. The calls must follow each other, on any thread.
  *
  * <p>A read that waits holds up the other partitions of its request. After one wait has timed out,
- * the request therefore reads only what this node can answer at once.
+ * the request therefore reads only what this node can answer at once. So does every request while
+ * the node is cut off.
  */
 final class PartitionReads {
 
@@ -195,7 +196,7 @@ final class PartitionReads {
                     return Reason.PEER_UNAVAILABLE.refusal(asked + " did not answer in time");
                 };
         long millisMax = services.options().rpcTimeoutMillis() / WAITS_PER_RPC;
-        return hasTimedOut
+        return hasTimedOut || services.isCutOff(request)
                 ? CompletableFuture.failedStage(giveUp.get())
                 : services.scheduler().within(millisMax, wait.get(), giveUp);
     }

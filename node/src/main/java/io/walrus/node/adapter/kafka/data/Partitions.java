@@ -2,6 +2,7 @@ package io.walrus.node.adapter.kafka.data;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.adapter.kafka.api.BrokerState;
 import io.walrus.node.adapter.kafka.api.Brokers;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
@@ -92,9 +93,17 @@ final class Partitions {
     /** The broker that a client should use for a partition. */
     record Leader(Node broker, int epoch) {}
 
+    /** Returns empty if this node is cut off, because the leader that it knows may be outdated. */
     Optional<Leader> leader(TopicMetadata partition) {
+        if (isCutOff()) {
+            return Optional.empty();
+        }
         return Brokers.leader(brokers(), partition)
                 .map(broker -> new Leader(broker, Brokers.leaderEpoch(partition)));
+    }
+
+    boolean isCutOff() {
+        return cluster.state(view) == BrokerState.CUT_OFF;
     }
 
     private List<Node> brokers() {

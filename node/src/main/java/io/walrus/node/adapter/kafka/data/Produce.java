@@ -5,6 +5,7 @@ import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.node.adapter.kafka.api.BrokerState;
 import io.walrus.node.adapter.kafka.api.ClientLibrary;
 import io.walrus.node.adapter.kafka.api.KafkaReply;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
@@ -237,6 +238,9 @@ final class Produce {
             throw Errors.INVALID_RECORD.exception("expected a record batch, found none");
         }
         ProduceRequest.validateRecords(request.version(), records);
+        if (partitions.isCutOff()) {
+            throw Errors.NOT_LEADER_OR_FOLLOWER.exception(BrokerState.CUT_OFF_MESSAGE);
+        }
         if (request.data(ProduceRequestData.class).acks() == -1) {
             InSyncReplicas.require(partition, services);
         }

@@ -209,7 +209,7 @@ final class ShareFetch {
             fail(key, ApiError.fromThrowable(refused));
             return Optional.empty();
         }
-        if (mustRedirect(partitions, key, partition)) {
+        if (partitions.isCutOff() || mustRedirect(partitions, key, partition)) {
             fail(key, new ApiError(Errors.NOT_LEADER_OR_FOLLOWER));
             return Optional.empty();
         }

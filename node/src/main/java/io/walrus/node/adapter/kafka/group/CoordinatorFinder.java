@@ -6,6 +6,7 @@ import io.walrus.metadata.OffsetsTopic;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.adapter.kafka.api.BrokerState;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTransactions;
@@ -51,6 +52,10 @@ final class CoordinatorFinder {
 
     CompletionStage<FindCoordinatorResponseData> find(KafkaRequest request) {
         var data = request.data(FindCoordinatorRequestData.class);
+        if (services.isCutOff(request)) {
+            return CompletableFuture.completedStage(
+                    answer(request, key -> unavailable(BrokerState.CUT_OFF_MESSAGE)));
+        }
         if (data.keyType() == CoordinatorType.TRANSACTION.id()) {
             return findForTransactions(request);
         }

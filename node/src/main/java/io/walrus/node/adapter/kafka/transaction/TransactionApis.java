@@ -102,6 +102,7 @@ public final class TransactionApis {
                     response.setProducerId(services.random().nextLong(ProducerEpoch.ID_END)));
         }
         String id = KafkaTransactions.checkedId(request, Operation.WRITE, data.transactionalId());
+        requireContact(request);
         int timeoutMillis = data.transactionTimeoutMs();
         if (timeoutMillis < 1 || timeoutMillis > TransactionalProducer.TIMEOUT_MILLIS_MAX) {
             throw Errors.INVALID_TRANSACTION_TIMEOUT.exception();
@@ -129,6 +130,7 @@ public final class TransactionApis {
                         data.v3AndBelowTransactionalId(),
                         data.v3AndBelowProducerId(),
                         data.v3AndBelowProducerEpoch());
+        requireContact(request);
         List<TopicPartition> wanted =
                 AddPartitionsToTxnRequest.getPartitions(data.v3AndBelowTopics());
         // The client may have learned of a new topic or partition from another node.
@@ -190,6 +192,7 @@ public final class TransactionApis {
         if (!request.rights().mayOnGroupId(Operation.READ, data.groupId())) {
             throw request.rights().refusalOnGroup(Operation.READ, data.groupId());
         }
+        requireContact(request);
         return answer(
                 request,
                 GroupApis.offsetsPartitionOf(services, data.groupId())
@@ -205,6 +208,7 @@ public final class TransactionApis {
         TransactionalProducer producer =
                 KafkaTransactions.producerOf(
                         request, data.transactionalId(), data.producerId(), data.producerEpoch());
+        requireContact(request);
         var response = new EndTxnResponseData();
         CompletionStage<EndTxnResponseData> ended =
                 request.version() < END_VERSION_WITH_EPOCH
@@ -253,6 +257,13 @@ public final class TransactionApis {
         return holder.producerId() == sender.producerId() && holder.epoch() == sender.epoch()
                 ? Errors.INVALID_TXN_STATE
                 : fenced(request);
+    }
+
+    /** A request that waited for its coordinator would keep the producer on a cut-off node. */
+    private void requireContact(KafkaRequest request) {
+        if (services.isCutOff(request)) {
+            throw Errors.COORDINATOR_NOT_AVAILABLE.exception();
+        }
     }
 
     private <T> CompletionStage<T> answer(KafkaRequest request, CompletionStage<T> result) {

@@ -1,0 +1,45 @@
+package io.walrus.node.adapter.kafka.api;
+
+import io.walrus.node.task.Sickness;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** Whether Kafka clients should use this node or another one. */
+public enum BrokerState {
+    SERVING,
+
+    /** It is drained because of a slow disk. It omits itself from metadata, but still forwards. */
+    UNLISTED,
+
+    /** It is drained because of its links. It also closes its connections. */
+    AVOIDED,
+
+    /**
+     * It has had no lease for some time, so its metadata is stale. It refers clients to the other
+     * nodes, and closes its connections. Those nodes may all be down, so it stays in the list of
+     * brokers, and answers whatever needs no majority.
+     */
+    CUT_OFF;
+
+    public static final String CUT_OFF_MESSAGE =
+            "this node has lost its lease, and may be cut off from its cluster; try another broker";
+
+    /** An ordinary election interrupts the leases for less than this. */
+    private static final long LEASELESS_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
+
+    static BrokerState of(long leaselessNanos, Optional<Sickness> sickness) {
+        if (leaselessNanos > LEASELESS_NANOS_MAX) {
+            return CUT_OFF;
+        }
+        return sickness.map(why -> why.isAvoided() ? AVOIDED : UNLISTED).orElse(SERVING);
+    }
+
+    /** Whether the node closes its connections. */
+    public boolean evictsClients() {
+        return this == AVOIDED || this == CUT_OFF;
+    }
+
+    boolean isListed() {
+        return this == SERVING || this == CUT_OFF;
+    }
+}
