@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -169,6 +170,23 @@ class CommandsTest {
                 });
 
         assertThat(run("get", "t", "--follow", "-n", "1").out()).isEqualTo("late\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void followContinuesAfterFailuresAndReportsAPossibleLoss(boolean isUnknown) {
+        log.with("t", "1", "2");
+        var failure =
+                new Reply.Err(isUnknown ? ErrorCode.UNKNOWN : ErrorCode.NO_LEADER, "failover");
+        // These answer a GET, two WAITs and another GET.
+        var first = new ArrayDeque<Reply>(List.of(Reply.empty(), failure, Reply.ok(), failure));
+        useServer(request -> first.isEmpty() ? log.apply(request) : first.remove());
+
+        CliRun run = run("get", "t", "--follow", "-n", "2");
+
+        assertThat(run.out()).isEqualTo("1\n2\n");
+        assertThat(run.exitCode()).isEqualTo(isUnknown ? 1 : 0);
+        assertThat(run.err().contains("consumed without being printed")).isEqualTo(isUnknown);
     }
 
     @Test

@@ -36,6 +36,7 @@ public final class GetCommand extends ServerCommand implements Runnable {
     private static final int WAIT_MILLIS_MAX = 5_000;
     private static final long POLL_MILLIS_MIN = 10;
     private static final long POLL_MILLIS_MAX = 500;
+    private static final long RETRY_MILLIS = 100;
 
     @Mixin private OutputOptions output;
     @Mixin private PartitionOption partition;
@@ -55,6 +56,8 @@ public final class GetCommand extends ServerCommand implements Runnable {
     /** The partition that is asked first for records, so that none of them starves. */
     private int turn;
 
+    private GetRetries retries;
+    private long printed;
     private boolean serverCanWait;
     private long idleMillis;
     private long pollMillis;
@@ -69,28 +72,31 @@ public final class GetCommand extends ServerCommand implements Runnable {
         serverCanWait = true;
         idleMillis = 0;
         pollMillis = POLL_MILLIS_MIN;
-        long printed = 0;
+        printed = 0;
+        retries = new GetRetries(warning -> root().note("warning: " + warning), System::nanoTime);
         int batch = follow.isOn ? 1 : PIPELINED_MAX;
         while (printed < wanted) {
             int asked = (int) Math.min(batch, wanted - printed);
-            int taken =
-                    output.needsRecords()
-                            ? takeRecords(connection, name, asked)
-                            : take(connection, name, asked);
-            printed += taken;
+            long before = printed;
+            boolean isAnswered = tryToTake(connection, name, asked);
+            long taken = printed - before;
             if (taken > 0) {
                 idleMillis = 0;
                 pollMillis = POLL_MILLIS_MIN;
             }
-            if (taken == asked) {
+            if (!isAnswered) {
+                batch = 1;
+                connection.pause(RETRY_MILLIS);
+            } else if (taken == asked) {
                 batch = Math.min(PIPELINED_MAX, 2 * batch);
             } else if (!follow.isOn || !waitForMore(connection, name)) {
                 root().note(nothingMore(name, printed));
-                return;
+                break;
             } else {
                 batch = 1;
             }
         }
+        retries.failIfReplyWasLost();
     }
 
     public static String nothingMore(String topic, long printed) {
@@ -106,46 +112,62 @@ public final class GetCommand extends ServerCommand implements Runnable {
         return count != null ? count : follow.isOn ? Long.MAX_VALUE : 1;
     }
 
+    /** Returns false after a failure that does not end the command. */
+    private boolean tryToTake(ServerConnection connection, String name, int asked) {
+        try {
+            if (output.needsRecords()) {
+                takeRecords(connection, name, asked);
+            } else {
+                take(connection, name, asked);
+            }
+            return true;
+        } catch (CliFailure failure) {
+            if (!follow.isOn || !retries.allowsRetry(failure)) {
+                throw failure;
+            }
+            return false;
+        }
+    }
+
     /**
      * Prints what came even if a later request of the same batch failed: it is consumed, and would
      * be lost.
      */
-    private int take(ServerConnection connection, String name, int asked) {
+    private void take(ServerConnection connection, String name, int asked) {
         List<Future<Reply>> replies = new ArrayList<>(asked);
         for (int i = 0; i < asked; i++) {
             replies.add(connection.client().send(new Command.Get(name)));
         }
-        int taken = 0;
         CliFailure failure = null;
         for (Future<Reply> future : replies) {
             try {
-                Reply reply = ServerConnection.await(future);
+                Reply reply = retries.await(future);
                 if (reply instanceof Reply.OkPayload entry) {
                     output.print(root(), entry.payload());
-                    taken++;
-                } else if (reply instanceof Reply.Err err && failure == null) {
-                    failure = ServerConnection.refused(err);
+                    printed++;
                 }
             } catch (CliFailure failed) {
-                failure = failure == null ? failed : failure;
+                // A retry must not hide a later failure that is permanent.
+                if (failure == null || (follow.isOn && retries.isTransient(failure))) {
+                    failure = failed;
+                }
             }
         }
         root().flush();
         if (failure != null) {
             throw failure;
         }
-        return taken;
     }
 
     /** Takes from the partitions in turn, until there are enough entries or all are empty. */
-    private int takeRecords(ServerConnection connection, String name, int asked) {
+    private void takeRecords(ServerConnection connection, String name, int asked) {
         List<String> names = TopicPartitions.of(connection, name).names();
         int taken = 0;
         for (int empty = 0; taken < asked && empty < names.size(); ) {
             turn = (turn + 1) % names.size();
             String next = names.get(turn);
-            Reply reply =
-                    connection.call(new RecordCommand.Get(next, asked - taken, RECORD_BYTES_MAX));
+            var get = new RecordCommand.Get(next, asked - taken, RECORD_BYTES_MAX);
+            Reply reply = retries.await(connection.client().send(get));
             if (!(reply instanceof Reply.Batch batch) || batch.entries().isEmpty()) {
                 empty++;
                 continue;
@@ -161,9 +183,9 @@ public final class GetCommand extends ServerCommand implements Runnable {
             }
             root().flush();
             taken += batch.entries().size();
+            printed += batch.entries().size();
             empty = 0;
         }
-        return taken;
     }
 
     /**
@@ -180,7 +202,8 @@ public final class GetCommand extends ServerCommand implements Runnable {
         }
         if (serverCanWait) {
             int waitMillis = (int) Math.min(WAIT_MILLIS_MAX, leftMillis);
-            Reply reply = connection.ask(new Command.Wait(name, 0, 0, waitMillis));
+            var wait = new Command.Wait(name, 0, 0, waitMillis);
+            Reply reply = connection.retry(() -> connection.client().send(wait));
             if (!(reply instanceof Reply.Err err)) {
                 idleMillis += reply instanceof Reply.Empty ? waitMillis : 0;
                 return true;

@@ -79,9 +79,9 @@ final class GroupTakeCommand extends ServerCommand implements Runnable {
         taken.forEach(entry -> output.print(root(), entry, isPartitioned));
         root().flush();
         if (isGivenBack) {
-            ServerConnection.await(workers.giveBack(taken, 0, "by hand"));
+            connection.retry(() -> workers.giveBack(taken, 0, "by hand"));
         } else {
-            ServerConnection.await(workers.acknowledge(taken));
+            connection.retry(() -> workers.acknowledge(taken));
         }
     }
 }

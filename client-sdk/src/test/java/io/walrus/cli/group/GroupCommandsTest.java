@@ -13,6 +13,7 @@ import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -118,6 +119,20 @@ class GroupCommandsTest extends CliAtServer {
                         GROUP  WAITING  TAKEN  OVERDUE  REDELIVERED  DEAD  MISSED  OLDEST  ORDER
                         g            1      2        3            4     5       6     61s  by key
                         """);
+    }
+
+    @Test
+    void takeRepeatsAnAcknowledgementWithAnUnknownOutcome() {
+        var acks = new AtomicInteger();
+        useServerWithoutRecords(
+                request ->
+                        ((Command) request).unpinned() instanceof GroupCommand.Acknowledge
+                                        && acks.incrementAndGet() < 3
+                                ? new Reply.Err(ErrorCode.UNKNOWN, "failover")
+                                : oneEntry(request));
+
+        assertThat(run("group", "take", "t", "g").exitCode()).isZero();
+        assertThat(acks).hasValue(3);
     }
 
     @Test
