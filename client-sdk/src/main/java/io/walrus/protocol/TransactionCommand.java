@@ -35,9 +35,9 @@ public interface TransactionCommand extends Command.OfTransactions {
      * transaction. The JSON reply has the {@code producer} id and the {@code epoch}.
      *
      * @param instance a random positive number that identifies the sender, or 0. From feature level
-     *     12 on, a second request with the same number fences nobody. It returns the current epoch,
-     *     or {@code FENCED} if another producer has taken the id. Nodes before version 0.6.0 refuse
-     *     a positive number with {@code BAD_REQUEST}
+     *     12 on, a second request with the same number changes nothing. It returns the current
+     *     epoch, or {@code FENCED} if another producer has taken the id. Nodes before version 0.6.0
+     *     refuse a positive number with {@code BAD_REQUEST}
      */
     record Init(String id, int timeoutMillis, long instance) implements WithId {
         public Init {

@@ -126,7 +126,7 @@ record Holder(
                 instances);
     }
 
-    /** Records who has taken the id. */
+    /** Records the instance that has taken the id. */
     Holder takenBy(long instance) {
         if (instance == 0 && instances.isEmpty()) {
             return this;
