@@ -174,6 +174,13 @@ final class PullStream<T> implements PullLoop.Owner<T> {
         return closed.future();
     }
 
+    /** Whether the stream was cancelled or aborted, or has used up its retries. */
+    boolean isCutShort() {
+        return isCancelled
+                || abortCause != null
+                || (failure != null && policy.isTransient(failure));
+    }
+
     /** Any thread may call this. */
     boolean isStopped() {
         return isClosing || isCancelled || abortCause != null;

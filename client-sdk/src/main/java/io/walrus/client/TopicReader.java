@@ -94,6 +94,9 @@ public final class TopicReader implements ReadStream<Entry> {
     /** The write that a pipe has started for the entry being handled. Confined to the context. */
     private @Nullable Future<Void> pipedWrite;
 
+    /** Set when the stream ends, if the application waits for that before it starts a successor. */
+    private volatile boolean retriesLastCommit;
+
     /**
      * @param transports creates the transport for a partition's name and id
      */
@@ -154,7 +157,8 @@ public final class TopicReader implements ReadStream<Entry> {
 
     /**
      * Sets the handler for entries and starts the stream. Null stops the stream permanently, after
-     * a last automatic commit.
+     * a last automatic commit. That commit is not retried, because it could move the cursor of a
+     * reader that has started since. To be sure that it is stored, call {@link #commit}.
      */
     @Override
     public TopicReader handler(@Nullable Handler<Entry> handler) {
@@ -181,7 +185,8 @@ public final class TopicReader implements ReadStream<Entry> {
 
     /**
      * Sets the handler that is called after a failure, or at the end of the topic if {@link
-     * TopicReaderOptions#isEndingAtEnd} is set. The last automatic commit comes first.
+     * TopicReaderOptions#isEndingAtEnd} is set. The last automatic commit comes first, and is
+     * retried for up to a minute.
      */
     @Override
     public TopicReader endHandler(@Nullable Handler<Void> handler) {
@@ -302,7 +307,19 @@ public final class TopicReader implements ReadStream<Entry> {
 
     /** The destination may confirm its last writes after the reader has ended. */
     private Future<Void> commitAfterPipe() {
-        return options.getCommitMillis() > 0 ? commit() : Future.succeededFuture();
+        return options.getCommitMillis() > 0 ? asLastCommit(commit()) : Future.succeededFuture();
+    }
+
+    /** Retries a commit that no later one would repair. */
+    private Future<Void> asLastCommit(Future<Void> attempt) {
+        // A failure to connect has already taken all of the transport's attempts.
+        return attempt.recover(
+                failure ->
+                        retriesLastCommit
+                                        && policy.allowsRetry(failure, 0)
+                                        && !WalrusClientException.isUnreachable(failure)
+                                ? policy.retry(vertx, this::commit)
+                                : attempt);
     }
 
     private Future<Void> eachCursor(Function<ReaderCursor, Future<Void>> request) {
@@ -323,6 +340,7 @@ public final class TopicReader implements ReadStream<Entry> {
         private boolean isRetired;
 
         private boolean hasPassedUnconfirmed;
+        private Future<Void> movedForward = Future.succeededFuture();
         private Future<Void> movedBack = Future.succeededFuture();
 
         @Override
@@ -380,6 +398,9 @@ public final class TopicReader implements ReadStream<Entry> {
                                 failure ->
                                         RetryPolicy.REPEATABLE.retry(
                                                 vertx, TopicReader.this::commit));
+            } else if (withUnconfirmed && !hasPassedUnconfirmed) {
+                stored = asLastCommit(stored);
+                movedForward = stored;
             }
             hasPassedUnconfirmed = withUnconfirmed;
             return stored;
@@ -391,7 +412,10 @@ public final class TopicReader implements ReadStream<Entry> {
             Runnable stopCommitting =
                     () -> {
                         isRetired = true;
-                        movedBack.eventually(() -> eachCursor(ReaderCursor::idle)).onComplete(idle);
+                        Future.join(movedForward, movedBack)
+                                .<Void>mapEmpty()
+                                .eventually(() -> eachCursor(ReaderCursor::idle))
+                                .onComplete(idle);
                     };
             // Queued behind the confirmations that other threads have already made.
             stream.closed().onComplete(closed -> Contexts.post(context, stopCommitting));
@@ -551,6 +575,7 @@ public final class TopicReader implements ReadStream<Entry> {
 
         @Override
         public Future<?> close() {
+            retriesLastCommit = !stream.isCutShort();
             if (merged != null) {
                 merged.close();
             }
@@ -558,7 +583,7 @@ public final class TopicReader implements ReadStream<Entry> {
                 return Future.succeededFuture();
             }
             timers.forEach(vertx::cancelTimer);
-            return eachCursor(ReaderCursor::commit);
+            return asLastCommit(eachCursor(ReaderCursor::commit));
         }
     }
 }

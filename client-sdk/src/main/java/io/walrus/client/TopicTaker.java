@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * already taken, because they cannot be returned, and then ends with that exception.
  *
  * <p>Transient failures are retried up to 100 times in a row. Any other failure ends the stream,
- * including a lost connection after which the cursor may have moved.
+ * including a lost connection after which the cursor may have moved, unless the taker has a {@link
+ * #lostReplyHandler}.
  *
  * <p>Handlers run on the context that created the stream, and every method may be called from any
  * thread. Closing the client or undeploying the verticle that created the stream ends it with a
@@ -40,6 +41,7 @@ public final class TopicTaker implements ReadStream<Buffer> {
     private final TopicTakerOptions options;
     private final PullStream<Buffer> stream;
     private volatile @Nullable Handler<Long> missedHandler;
+    private volatile @Nullable Handler<Throwable> lostReplyHandler;
 
     TopicTaker(Vertx vertx, VerbClient client, String topic, TopicTakerOptions options) {
         this.client = client;
@@ -113,6 +115,16 @@ public final class TopicTaker implements ReadStream<Buffer> {
         return this;
     }
 
+    /**
+     * Sets the handler for a request that got no definite reply, and may therefore have taken
+     * entries that are never delivered. With a handler, the taker continues as after a transient
+     * failure. Without one, or if it throws, the stream ends.
+     */
+    public TopicTaker lostReplyHandler(@Nullable Handler<Throwable> handler) {
+        lostReplyHandler = handler;
+        return this;
+    }
+
     private final class Gets implements PullStream.Source<Buffer> {
 
         @Override
@@ -120,7 +132,29 @@ public final class TopicTaker implements ReadStream<Buffer> {
             int entries = (int) Math.min(demand, options.getEntriesMax());
             Future<List<Buffer>> taken =
                     missedHandler == null ? take(entries) : takeCounted(entries);
-            return taken.compose(some -> some.isEmpty() ? atEnd() : Future.succeededFuture(some));
+            return taken.compose(
+                    some -> some.isEmpty() ? atEnd() : Future.succeededFuture(some),
+                    failure -> Future.failedFuture(reportIfLost(failure)));
+        }
+
+        /** Returns a failure that allows a retry if the application has accepted the loss. */
+        private Throwable reportIfLost(Throwable failure) {
+            Handler<Throwable> current = lostReplyHandler;
+            if (current == null
+                    || stream.isStopped()
+                    || !(failure instanceof WalrusClientException known)
+                    || !isLostReply(known)) {
+                return failure;
+            }
+            current.handle(known);
+            return known.asRetriable();
+        }
+
+        /** A server that is broken would make each retry lose more entries. */
+        private static boolean isLostReply(WalrusClientException failure) {
+            return failure.mayHaveHappened()
+                    && failure.kind() != WalrusClientException.Kind.MALFORMED
+                    && RetryPolicy.REPEATABLE.isTransient(failure);
         }
 
         @Override

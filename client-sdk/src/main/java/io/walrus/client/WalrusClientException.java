@@ -91,6 +91,12 @@ public class WalrusClientException extends RuntimeException {
         this.asked = original.asked;
     }
 
+    /** Returns a copy for a caller that accepts the effects of a second request. */
+    WalrusClientException asRetriable() {
+        return new WalrusClientException(
+                kind, errorCode, true, mayHaveHappened, protocolMessage(), getCause(), asked);
+    }
+
     /** Returns a copy of the same type, with the stack trace of this thread. */
     WalrusClientException withCallersStack() {
         return new WalrusClientException(this);

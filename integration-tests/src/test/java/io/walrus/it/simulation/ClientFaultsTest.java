@@ -14,6 +14,10 @@ import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.TopicOptions;
 import io.walrus.client.TopicReader;
 import io.walrus.client.TopicReaderOptions;
+import io.walrus.client.TopicTaker;
+import io.walrus.client.TopicTakerOptions;
+import io.walrus.client.TopicWriter;
+import io.walrus.client.TopicWriterOptions;
 import io.walrus.client.Transaction;
 import io.walrus.client.TransactionOptions;
 import io.walrus.client.TypedTable;
@@ -135,6 +139,30 @@ class ClientFaultsTest {
     }
 
     @Test
+    void writerStoresEachRecordOnceAndInOrder() {
+        List<String> values = numbers(50);
+        TopicWriter writer = client.writer(topic, new TopicWriterOptions().setBatchEntriesMax(4));
+        values.forEach(value -> writer.writeRecord(TopicRecord.of("key", value)));
+        await(writer.end());
+
+        assertThat(valuesOf(stored(topic))).isEqualTo(values);
+    }
+
+    @Test
+    void takerLosesOnlyWhatItReports() {
+        List<String> values = numbers(10);
+        store(values);
+        var lost = new CopyOnWriteArrayList<Throwable>();
+        var options = new TopicTakerOptions().setEntriesMax(1).setEndingAtEnd(true);
+        TopicTaker taker = client.taker(topic, options).lostReplyHandler(lost::add);
+
+        assertThat(await(taker.collect(Collectors.toList())))
+                .doesNotHaveDuplicates()
+                .hasSizeGreaterThanOrEqualTo(values.size() - lost.size());
+        assertThat(await(direct.get(topic))).isEmpty();
+    }
+
+    @Test
     void readerDeliversEachEntryOnceAndCommitsItsCursor() {
         var seen = new CopyOnWriteArrayList<Entry>();
         TopicReader reader =
@@ -251,10 +279,15 @@ class ClientFaultsTest {
 
     private TopicGroup groupWith(List<String> jobs) {
         await(direct.group(topic, "g").create(new TopicGroupOptions().setDeliveriesMax(1_000)));
+        store(jobs);
+        return client.group(topic, "g");
+    }
+
+    private void store(List<String> values) {
         await(
                 direct.appendRecords(
-                        topic, jobs.stream().map(job -> TopicRecord.of(job, job)).toList()));
-        return client.group(topic, "g");
+                        topic,
+                        values.stream().map(value -> TopicRecord.of(value, value)).toList()));
     }
 
     /** The hold is short, because the entries in a lost reply return only when it expires. */

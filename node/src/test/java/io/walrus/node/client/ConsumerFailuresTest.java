@@ -17,13 +17,17 @@ import io.walrus.client.TakenEntry;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.TopicReader;
 import io.walrus.client.TopicReaderOptions;
+import io.walrus.client.TopicTaker;
 import io.walrus.client.TopicTakerOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
+import io.walrus.client.bus.DurableEventBus;
+import io.walrus.client.bus.DurableEventBusOptions;
 import io.walrus.node.NodeFixture;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -74,6 +79,55 @@ class ConsumerFailuresTest {
     }
 
     private final RuntimeException bug = new IllegalStateException("a bug in the handler");
+
+    @Test
+    void readerRetriesItsLastCommit() {
+        app.fill("a", "b");
+        var options = new TopicReaderOptions().setCursor("c").setEndingAtEnd(true);
+
+        await(
+                app.losingFirst(3, Verb.SEEK)
+                        .reader(app.topic, options)
+                        .collect(Collectors.toList()));
+
+        assertThat(await(app.client.cursorOffset(app.topic, "c"))).isEqualTo(2);
+    }
+
+    @Test
+    void takerContinuesAfterLostRepliesOnlyWithAHandler() {
+        app.fill("a");
+        WalrusClient losing = app.losingFirst(4, Verb.GETB);
+        var options = new TopicTakerOptions().setEndingAtEnd(true);
+
+        assertThatThrownBy(
+                        () -> await(losing.taker(app.topic, options).collect(Collectors.toList())))
+                .hasMessageContaining("no reply");
+        TopicTaker throwing =
+                losing.taker(app.topic, options)
+                        .lostReplyHandler(
+                                lost -> {
+                                    throw bug;
+                                });
+        assertThatThrownBy(() -> await(throwing.collect(Collectors.toList())))
+                .hasMessageContaining(bug.getMessage());
+
+        TopicTaker taker = losing.taker(app.topic, options).lostReplyHandler(failures::add);
+        assertThat(await(taker.collect(Collectors.toList()))).hasSize(1);
+        assertThat(failures).hasSize(2);
+    }
+
+    @Test
+    void busCreatesItsTopicAndGroupDespiteLostReplies() {
+        WalrusClient losing = app.losingFirst(3, Verb.REGISTER, Verb.GROUPSET);
+        var bus = DurableEventBus.create(app.vertx, losing, new DurableEventBusOptions());
+
+        await(bus.send(app.topic, "a"));
+        await(
+                bus.<String>consumer(
+                        app.topic, message -> Future.succeededFuture(seen.add(message.body()))));
+
+        Awaitility.await().until(() -> seen.contains("a"));
+    }
 
     @Test
     void workerAndStreamsRetryWhileANodeLacksTheNewSegment() {

@@ -16,8 +16,11 @@ import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.node.NodeFixture;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import java.util.List;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -69,6 +72,17 @@ public final class ConsumerFixture implements AutoCloseable {
                         return Future.succeededFuture();
                     }
                 });
+    }
+
+    /** Returns a client whose first requests with each of these verbs have an unknown outcome. */
+    WalrusClient losingFirst(int count, Verb... verbs) {
+        var sent = new ConcurrentHashMap<Verb, Integer>();
+        return intercepted(
+                command ->
+                        List.of(verbs).contains(command.verb())
+                                        && sent.merge(command.verb(), 1, Integer::sum) <= count
+                                ? new Reply.Err(ErrorCode.UNKNOWN, "no reply")
+                                : null);
     }
 
     /** Creates the topic and the group, and appends the entries. */

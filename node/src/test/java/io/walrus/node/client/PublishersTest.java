@@ -27,6 +27,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -181,6 +182,16 @@ class PublishersTest {
 
         assertThat(pipeline).failsWithin(LIMIT);
         assertThat(flowPublisherToFlux(publisher).count().block(LIMIT)).isEqualTo(10);
+    }
+
+    @Test
+    void commitAtTheCompletionIsRetried() {
+        fill(10);
+        var publisher = app.losingFirst(3, Verb.SEEK).publisher(app.topic, options);
+
+        flowPublisherToFlux(publisher).limitRate(32).blockLast(LIMIT);
+
+        assertThat(cursorOf(app.topic)).isEqualTo(10);
     }
 
     @Test
