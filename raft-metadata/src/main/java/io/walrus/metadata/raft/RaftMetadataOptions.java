@@ -328,7 +328,8 @@ public final class RaftMetadataOptions {
 
     /**
      * Sets how long a proposal waits for a response before its outcome is {@code Unknown}. The
-     * default is 5000 ms.
+     * default is 5000 ms. While commits succeed but are slow, a proposal may wait for up to 6000
+     * ms.
      */
     public RaftMetadataOptions proposalTimeoutMillis(long value) {
         proposalTimeoutMillis = value;

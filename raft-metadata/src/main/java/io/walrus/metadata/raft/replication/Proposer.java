@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -45,7 +46,15 @@ public final class Proposer {
     private static final int BATCH_BYTES_MAX = 256 << 10;
     private static final int BATCHES_IN_FLIGHT_MAX = 4;
     private static final long RETRY_MILLIS = 50;
-    private static final long TRY_MILLIS = 1_000;
+
+    /** How often an unanswered batch is examined. */
+    private static final long CHECK_MILLIS = 250;
+
+    /** A proposal can wait for the commit before its own, so two are not quite enough. */
+    private static final int COMMITS_PER_TIMEOUT = 3;
+
+    /** Slow commits extend the timeout up to this, which is enough for syncs of two seconds. */
+    private static final long EXTENDED_MILLIS_MAX = 6_000;
 
     /** Refusals before the log; the others come out of the state. */
     private static final Set<RefusalCode> DECIDED_BY_A_LEADER =
@@ -76,6 +85,10 @@ public final class Proposer {
     private boolean isTimeoutScheduled;
 
     private long nextSequence;
+
+    /** How long the latest applied batch took to reach this node's view. */
+    private volatile long commitMillis;
+
     private boolean closed;
 
     /** Where the leader is, and how to hand it a proposal when it is here. */
@@ -253,8 +266,48 @@ public final class Proposer {
                 isHere
                         ? leadership.accept(batch.stream().map(flight -> flight.proposal).toList())
                         : call(leader.get(), batch);
-        outcomes.whenCompleteAsync(
-                (answers, failure) -> answered(batch, answers, failure), executor);
+        long sentNanos = System.nanoTime();
+        outcomes.thenAcceptAsync(answers -> measure(answers, sentNanos), executor);
+        CompletableFuture<List<Outcome>> attempt = outcomes.copy();
+        Future<?> check = executor.cancellable(CHECK_MILLIS, () -> check(batch, leader, attempt));
+        attempt.whenCompleteAsync(
+                (answers, failure) -> {
+                    check.cancel(false);
+                    answered(batch, answers, failure);
+                },
+                executor);
+    }
+
+    /**
+     * Also measures a batch that has timed out. Otherwise, each of its retries would time out too.
+     */
+    private void measure(List<Outcome> outcomes, long sentNanos) {
+        if (outcomes.get(0) instanceof Outcome.Applied applied) {
+            published.whenVersion(applied.version(), () -> commitMillis = millisSince(sentNanos));
+        }
+    }
+
+    private long patienceMillis() {
+        return Math.max(
+                timeoutMillis, Math.min(EXTENDED_MILLIS_MAX, COMMITS_PER_TIMEOUT * commitMillis));
+    }
+
+    /**
+     * A late batch is probably waiting for slow disks. Sending it to the same leader again would
+     * cost another sync, and holding back later batches would make them miss the next one.
+     */
+    private void check(List<Flight> batch, Optional<String> leader, CompletableFuture<?> attempt) {
+        if (attempt.isDone() || batch.stream().allMatch(flight -> flight.outcome.isDone())) {
+            return;
+        }
+        unanswered.remove(batch);
+        schedulePump();
+        if (leadership.name().equals(leader)) {
+            executor.later(CHECK_MILLIS, () -> check(batch, leader, attempt));
+        } else {
+            attempt.completeExceptionally(
+                    new IllegalStateException("the metadata leader was lost before it answered"));
+        }
     }
 
     private CompletableFuture<List<Outcome>> call(String leader, List<Flight> batch) {
@@ -263,7 +316,7 @@ public final class Proposer {
                         new Callee(leader, level),
                         PortNames.PROPOSE,
                         MetadataCodec.batchOf(batch.stream().map(flight -> flight.body).toList()),
-                        Math.min(TRY_MILLIS, timeoutMillis))
+                        Math.max(timeoutMillis, EXTENDED_MILLIS_MAX))
                 .thenApplyAsync(reply -> codec.decodeOutcomes(reply.body()), executor);
     }
 
@@ -343,14 +396,15 @@ public final class Proposer {
     private void scheduleTimeout() {
         if (!isTimeoutScheduled && !byAge.isEmpty()) {
             isTimeoutScheduled = true;
-            executor.later(timeoutMillis - waitedMillis(byAge.peek()), this::timeOutOldest);
+            executor.later(patienceMillis() - waitedMillis(byAge.peek()), this::timeOutOldest);
         }
     }
 
     private void timeOutOldest() {
         isTimeoutScheduled = false;
         while (!byAge.isEmpty()
-                && (byAge.peek().outcome.isDone() || waitedMillis(byAge.peek()) >= timeoutMillis)) {
+                && (byAge.peek().outcome.isDone()
+                        || waitedMillis(byAge.peek()) >= patienceMillis())) {
             Flight flight = byAge.poll();
             if (flight.outcome.isDone()) {
                 continue;
@@ -370,7 +424,11 @@ public final class Proposer {
     }
 
     private static long waitedMillis(Flight flight) {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - flight.startedNanos);
+        return millisSince(flight.startedNanos);
+    }
+
+    private static long millisSince(long nanos) {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - nanos);
     }
 
     private void giveUp(Flight flight, RefusalCode code, String why) {

@@ -22,9 +22,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +51,7 @@ final class ProposerTest {
                     100);
     private final List<Proposal> log = new CopyOnWriteArrayList<>();
     private final List<Integer> batchSizes = new CopyOnWriteArrayList<>();
+    private volatile String leaderName = "first:1";
 
     @AfterEach
     void close() throws InterruptedException {
@@ -214,6 +217,54 @@ final class ProposerTest {
     }
 
     @Test
+    void retrySucceedsAlthoughEachCommitOutlastsTheTimeout() {
+        var slowDisk = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, executor);
+        Proposer proposer =
+                proposer(
+                        20,
+                        proposal ->
+                                CompletableFuture.supplyAsync(() -> proposal, slowDisk)
+                                        .thenCompose(this::applied));
+
+        Stream<Outcome> outcomes =
+                Stream.generate(() -> Members.await(proposer.propose(new Barrier())));
+
+        assertThat(outcomes.limit(50).anyMatch(Outcome::isApplied)).isTrue();
+    }
+
+    @Test
+    void unansweredProposalIsSentToTheNextLeader() {
+        Proposer proposer =
+                proposer(
+                        60_000,
+                        proposal ->
+                                log.size() == 1 ? new CompletableFuture<>() : applied(proposal));
+        CompletableFuture<Outcome> outcome = proposer.propose(new Barrier());
+        Members.eventually(() -> log.size() == 1);
+
+        leaderName = "next:1";
+
+        assertThat(Members.await(outcome).isApplied()).isTrue();
+    }
+
+    @Test
+    void batchesThatWaitForSlowDisksDoNotHoldBackLaterOnes() {
+        var batching = new MetadataCommand.UseFeatureLevel(FeatureLevel.BATCHES);
+        published.publish(ClusterMetadata.EMPTY.apply(batching).next());
+        Proposer proposer =
+                proposer(
+                        60_000,
+                        proposal ->
+                                log.size() <= 4 ? new CompletableFuture<>() : applied(proposal));
+        for (int count : List.of(1, 2, 3, 4)) {
+            proposer.propose(new Barrier());
+            Members.eventually(() -> log.size() == count);
+        }
+
+        assertThat(Members.await(proposer.propose(new Barrier())).isApplied()).isTrue();
+    }
+
+    @Test
     void commandThatIsTooLongIsRefused() {
         Proposer proposer = proposer(5_000, this::applied);
         MetadataCommand big = new CreateTopic("x".repeat(2 << 20), Placement.single(1));
@@ -255,6 +306,11 @@ final class ProposerTest {
                 port,
                 published,
                 new Nowhere() {
+                    @Override
+                    public Optional<String> name() {
+                        return Optional.of(leaderName);
+                    }
+
                     @Override
                     public boolean isHere() {
                         return true;
