@@ -59,7 +59,7 @@ class SourceRulesTest {
                     // These make a fault, or the time between two faults, last.
                     "ClusterFault",
                     "RandomFaultsTest",
-                    "SlowVotesTest",
+                    "SlowDisk",
                     "TcpProxy",
                     // These take samples on a background thread.
                     "MachineMonitor",

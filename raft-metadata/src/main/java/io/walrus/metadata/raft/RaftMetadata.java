@@ -270,6 +270,14 @@ public final class RaftMetadata implements MetadataService {
     }
 
     /**
+     * Hands the metadata leadership to the healthiest other voter, if this node has it. The stage
+     * completes when the transfer has begun, and {@link #status} shows its result.
+     */
+    public CompletionStage<Void> handOverLeadership() {
+        return whileOpen(ClusterMember::handOver);
+    }
+
+    /**
      * Takes a snapshot of this node's state and truncates its log. The stage completes when the
      * snapshot is on disk.
      */

@@ -1,13 +1,18 @@
 package io.walrus.metadata.raft;
 
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntBinaryOperator;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -23,9 +28,16 @@ final class Network {
     private final NetClient client;
     private final Map<Integer, Integer> ports = new ConcurrentHashMap<>();
     private final Map<Integer, Integer> targets = new ConcurrentHashMap<>();
+    private final Map<Integer, Integer> connections = new ConcurrentHashMap<>();
     private final Set<Integer> cut = ConcurrentHashMap.newKeySet();
-    private volatile long delayMillis;
+    private volatile Blocking blocking = (caller, called, sender) -> false;
+    private volatile IntBinaryOperator delayMillis = (caller, called) -> 0;
     private final Set<Pipe> pipes = ConcurrentHashMap.newKeySet();
+
+    /** Chooses the bytes to swallow. The caller is 0 until it has sent its hello. */
+    interface Blocking {
+        boolean swallows(int caller, int called, int sender);
+    }
 
     private static final class Pipe {
         private final int called;
@@ -33,6 +45,7 @@ final class Network {
         private NetSocket out;
         private int caller;
         private boolean swallowed;
+        private final Map<NetSocket, Future<?>> lastWrites = new ConcurrentHashMap<>();
 
         Pipe(int called, NetSocket in) {
             this.called = called;
@@ -45,6 +58,22 @@ final class Network {
         this.client = vertx.createNetClient();
     }
 
+    /** Starts a cluster whose members reach each other through this network. */
+    void start(Members members, int count, UnaryOperator<RaftMetadataOptions> settings) {
+        List<String> others = new ArrayList<>();
+        for (int id = 1; id <= count; id++) {
+            RaftMetadataOptions options =
+                    members.options(id)
+                            .advertisePort(portOf(id))
+                            .bootstrap(id == 1)
+                            .join(List.copyOf(others));
+            RaftMetadata node = members.launch(settings.apply(options));
+            connect(id, node.actualPort());
+            Members.await(node.ready());
+            others.add("127.0.0.1:" + portOf(id));
+        }
+    }
+
     /** The port under which the node is reached. */
     int portOf(int node) {
         return ports.computeIfAbsent(node, this::listen);
@@ -52,6 +81,11 @@ final class Network {
 
     void connect(int node, int realPort) {
         targets.put(node, realPort);
+    }
+
+    /** Returns how many connections have been opened to the node so far. */
+    int connectionsTo(int node) {
+        return connections.getOrDefault(node, 0);
     }
 
     /** Nobody hears the node, and it hears nobody. */
@@ -72,16 +106,25 @@ final class Network {
     }
 
     /** From now on everything takes that much longer, each way. */
-    void delay(long millis) {
-        delayMillis = millis;
+    void delay(int millis) {
+        delay((caller, called) -> millis);
     }
 
-    private void later(Runnable task) {
-        if (delayMillis == 0) {
-            task.run();
-        } else {
-            vertx.setTimer(delayMillis, due -> task.run());
-        }
+    /** Delays the bytes of each connection, and keeps them in order. */
+    void delay(IntBinaryOperator millisByCallerAndCalled) {
+        delayMillis = millisByCallerAndCalled;
+    }
+
+    /** Replaces the partial fault. Connections that have lost bytes stay open and silent. */
+    void block(Blocking fault) {
+        blocking = fault;
+    }
+
+    private void writeLater(Pipe pipe, NetSocket to, Buffer bytes) {
+        int millis = delayMillis.applyAsInt(pipe.caller, pipe.called);
+        Future<?> due = millis == 0 ? Future.succeededFuture() : vertx.timer(millis);
+        Future<?> previous = pipe.lastWrites.getOrDefault(to, due);
+        pipe.lastWrites.put(to, Future.join(previous, due).andThen(both -> to.write(bytes)));
     }
 
     private int listen(int node) {
@@ -94,6 +137,7 @@ final class Network {
     private void accept(int called, NetSocket in) {
         Pipe pipe = new Pipe(called, in);
         pipes.add(pipe);
+        connections.merge(called, 1, Integer::sum);
         in.pause();
         in.closeHandler(
                 gone -> {
@@ -123,10 +167,13 @@ final class Network {
     }
 
     private void pass(Pipe pipe, NetSocket to, Buffer bytes) {
-        if (cut.contains(pipe.called) || cut.contains(pipe.caller)) {
+        int sender = to == pipe.in ? pipe.called : pipe.caller;
+        if (blocking.swallows(pipe.caller, pipe.called, sender)
+                || cut.contains(pipe.called)
+                || cut.contains(pipe.caller)) {
             pipe.swallowed = true;
         } else if (!pipe.swallowed) {
-            later(() -> to.write(bytes));
+            writeLater(pipe, to, bytes);
         }
     }
 }

@@ -13,7 +13,6 @@ import io.walrus.metadata.lease.LastSegment;
 import io.walrus.metadata.lease.LeaseGate;
 import io.walrus.metadata.lease.LeaseVerdict;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -41,19 +40,7 @@ final class PartitionTest {
     void open() {
         members = new Members(directory);
         network = new Network(members.vertx);
-        List<String> others = new ArrayList<>();
-        for (int id = 1; id <= 3; id++) {
-            RaftMetadata node =
-                    members.launch(
-                            members.options(id)
-                                    .advertisePort(network.portOf(id))
-                                    .bootstrap(id == 1)
-                                    .proposalTimeoutMillis(1_500)
-                                    .join(List.copyOf(others)));
-            network.connect(id, node.actualPort());
-            Members.await(node.ready());
-            others.add("127.0.0.1:" + network.portOf(id));
-        }
+        network.start(members, 3, options -> options.proposalTimeoutMillis(1_500));
         watcher = new Thread(this::watch, "watcher");
         watcher.start();
     }

@@ -3,8 +3,6 @@ package io.walrus.metadata.raft;
 import io.walrus.metadata.MetadataCommand.CreateTopic;
 import io.walrus.metadata.MetadataCommand.Placement;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,18 +18,7 @@ final class SlowNetworkTest {
         try (Members members = new Members(directory)) {
             Network network = new Network(members.vertx);
             network.delay(80);
-            List<String> others = new ArrayList<>();
-            for (int id = 1; id <= 3; id++) {
-                RaftMetadata node =
-                        members.launch(
-                                members.options(id)
-                                        .advertisePort(network.portOf(id))
-                                        .bootstrap(id == 1)
-                                        .join(List.copyOf(others)));
-                network.connect(id, node.actualPort());
-                Members.await(node.ready());
-                others.add("127.0.0.1:" + network.portOf(id));
-            }
+            network.start(members, 3, options -> options);
             Members.eventually(
                     () ->
                             Members.await(

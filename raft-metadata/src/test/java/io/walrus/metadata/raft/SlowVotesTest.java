@@ -1,5 +1,6 @@
 package io.walrus.metadata.raft;
 
+import static io.walrus.metadata.raft.SlowDisk.field;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.alipay.sofa.jraft.Node;
@@ -11,10 +12,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.storage.RaftMetaStorage;
 import com.alipay.sofa.jraft.util.RepeatedTimer;
 import com.alipay.sofa.jraft.util.Utils;
-import io.walrus.metadata.raft.storage.DurableFile;
-import io.walrus.metadata.raft.storage.FileVoteStorage;
 import io.walrus.metadata.raft.transport.PortRpcClient;
-import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.List;
@@ -42,8 +40,8 @@ final class SlowVotesTest {
                     NodeManager.getInstance()
                             .getNodesByGroupId("walrus-" + members.leader().view().clusterId());
             assertThat(nodes).hasSize(3);
-            for (Node node : nodes) {
-                slowDown(node);
+            for (RaftMetadata member : members.all()) {
+                SlowDisk.delayVotes(member, WRITE_MILLIS);
             }
 
             long lastTerm = members.leader().status().term() + TERMS_MAX;
@@ -99,30 +97,9 @@ final class SlowVotesTest {
         return RequestVoteResponse.newBuilder().setTerm(0).setGranted(isGranted).build();
     }
 
-    /** Uses reflection because a member has no option that replaces its disk. */
-    private static void slowDown(Node node) throws ReflectiveOperationException {
-        FileVoteStorage.Replacement slow = SlowVotesTest::writeSlowly;
-        field(FileVoteStorage.class, "replacement").set(votesOf(node), slow);
-    }
-
     private static RaftMetaStorage votesOf(Node node) {
         return node.getOptions()
                 .getServiceFactory()
                 .createRaftMetaStorage("", node.getRaftOptions());
-    }
-
-    private static Field field(Class<?> type, String name) throws NoSuchFieldException {
-        Field field = type.getDeclaredField(name);
-        field.setAccessible(true);
-        return field;
-    }
-
-    private static void writeSlowly(Path file, byte[] content) throws IOException {
-        try {
-            Thread.sleep(WRITE_MILLIS);
-        } catch (InterruptedException stopping) {
-            Thread.currentThread().interrupt();
-        }
-        DurableFile.replace(file, content);
     }
 }

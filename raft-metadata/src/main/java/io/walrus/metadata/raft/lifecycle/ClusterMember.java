@@ -1,7 +1,6 @@
 package io.walrus.metadata.raft.lifecycle;
 
 import io.walrus.metadata.MetadataCommand;
-import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
 import io.walrus.metadata.codec.MetadataCodec;
@@ -14,6 +13,7 @@ import io.walrus.metadata.raft.lease.Heartbeats;
 import io.walrus.metadata.raft.lease.LeaseGranter;
 import io.walrus.metadata.raft.lease.LeaseKeeper;
 import io.walrus.metadata.raft.membership.DrainRequest;
+import io.walrus.metadata.raft.membership.LeaderHandover;
 import io.walrus.metadata.raft.membership.MemberAdmission;
 import io.walrus.metadata.raft.membership.MemberRemoval;
 import io.walrus.metadata.raft.membership.MemberRequests;
@@ -44,7 +44,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -57,6 +56,9 @@ public final class ClusterMember {
     private static final System.Logger LOG = System.getLogger(ClusterMember.class.getName());
     private static final long SNAPSHOT_RETRY_MILLIS = 10_000;
     private static final int TICKS_PER_TLS_CHECK = 10;
+
+    /** Longer than a brief stall of the disk, during which a leader still serves the others. */
+    private static final int LOG_STUCK_TICKS = 50;
 
     /** A snapshot takes longer with more topics, so each this many add one interval between two. */
     private static final int TOPICS_PER_SNAPSHOT_INTERVAL = 20_000;
@@ -79,11 +81,11 @@ public final class ClusterMember {
     private final EarlierLeaders earlierLeaders;
     private final LeaseGranter leader;
     private final Voters voters;
-    private final MemberRemoval removal;
+    private final LeaderHandover handover;
     private final MetadataCodec codec = new MetadataCodec();
     private final PendingRequests pending;
     private final CatchUps catchUps;
-    private final Standstill logStandstill = new Standstill();
+    private final Standstill logStandstill = new Standstill(LOG_STUCK_TICKS);
     private boolean isLogStuck;
     private boolean snapshotUnderWay;
     private long ticks;
@@ -193,7 +195,8 @@ public final class ClusterMember {
                         published,
                         executor,
                         proposer::propose);
-        this.removal =
+        this.handover = new LeaderHandover(raftNode, leader, published::view);
+        MemberRemoval removal =
                 new MemberRemoval(raftNode, leader, voters, published, executor, proposer::propose);
         this.drainRequest =
                 new DrainRequest(
@@ -251,9 +254,24 @@ public final class ClusterMember {
         drainRequest.tick();
         snapshotIfDue();
         stepDownIfLogIsStuck();
+        handover.tick();
         if (++ticks % TICKS_PER_TLS_CHECK == 0) {
             port.checkTls(this::otherMembers);
         }
+    }
+
+    void keepElectionTimer() {
+        raftNode.keepElectionTimer(drainRequest.isDraining());
+    }
+
+    /** Any thread; completes when the handover has begun. */
+    public CompletableFuture<Void> handOver() {
+        return pending.ask(
+                begun -> {
+                    handover.request();
+                    begun.complete(null);
+                },
+                stopped -> stopped.complete(null));
     }
 
     private List<String> otherMembers() {
@@ -344,20 +362,8 @@ public final class ClusterMember {
         isLogStuck =
                 logStandstill.tick(stored, committed)
                         || (raftNode.waitsForRoom() && stored < committed);
-        if (isLogStuck && raftNode.isLeader()) {
-            List<String> voterNames = raftNode.voters();
-            Predicate<NodeMetadata> votes = node -> voterNames.contains(node.raftName());
-            leader.live().stream()
-                    .filter(id -> id != identity.nodeId())
-                    .filter(id -> published.view().node(id).filter(votes).isPresent())
-                    .findFirst()
-                    .flatMap(removal::transfer)
-                    .ifPresent(
-                            problem ->
-                                    LOG.log(
-                                            System.Logger.Level.DEBUG,
-                                            "Cannot transfer the metadata leadership: {0}",
-                                            problem));
+        if (isLogStuck) {
+            handover.request();
         }
     }
 

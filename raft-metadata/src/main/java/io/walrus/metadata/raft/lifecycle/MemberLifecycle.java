@@ -370,7 +370,7 @@ public final class MemberLifecycle {
         executor.every(
                 options.heartbeatMillis(),
                 started::tick,
-                started.raftNode::keepElectionTimer,
+                started::keepElectionTimer,
                 () ->
                         started.removalCheck.tick(
                                 this::mayHaveBeenRemoved, this::fail, () -> rejoin(started, node)));

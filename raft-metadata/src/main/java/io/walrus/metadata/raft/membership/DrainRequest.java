@@ -50,6 +50,10 @@ public final class DrainRequest {
         return request(false);
     }
 
+    public boolean isDraining() {
+        return isDraining;
+    }
+
     private CompletableFuture<Void> request(boolean toDrain) {
         if (toDrain != isDraining) {
             agreed.completeExceptionally(

@@ -12,7 +12,7 @@ final class ElectionWaits {
     private static final int WRITES_PER_VOTE = 3;
 
     /** A longer write was a stall, which says little about the next one. */
-    private static final long WRITE_MILLIS_MAX = 2_000;
+    static final long WRITE_MILLIS_MAX = 2_000;
 
     /** One split vote is normal on any disk. */
     private static final int TERMS_WITHOUT_BACKOFF = 2;
@@ -43,8 +43,8 @@ final class ElectionWaits {
     }
 
     /**
-     * The longest wait. It delays no other member, since a candidate grants the pre-votes of
-     * others.
+     * The longest wait. It delays no other member, since a candidate grants the pre-votes of those
+     * that have not voted for it.
      */
     int unopposedMillis() {
         return Math.max(timeoutMillis, PortRpcClient.SYNCED_REPLY_MILLIS);

@@ -18,6 +18,7 @@ import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import com.alipay.sofa.jraft.storage.RaftMetaStorage;
 import com.alipay.sofa.jraft.storage.SnapshotStorage;
+import com.alipay.sofa.jraft.util.Utils;
 import com.alipay.sofa.jraft.util.concurrent.DefaultFixedThreadsExecutorGroupFactory;
 import com.alipay.sofa.jraft.util.concurrent.FixedThreadsExecutorGroup;
 import io.walrus.metadata.NodeMetadata;
@@ -76,6 +77,7 @@ public final class RaftNode {
     private final MetadataCodec codec = new MetadataCodec();
     private final FileLogStorage log;
     private final FileVoteStorage votes;
+    private final PreVotes preVotes;
     private final FileSnapshotStorage snapshots;
     private final Executor work;
     private final FixedThreadsExecutorGroup appendThreads;
@@ -100,6 +102,7 @@ public final class RaftNode {
         this.self = peer(identity.raftAddress());
         this.stateMachine = stateMachine;
         this.votes = new FileVoteStorage(directory.vote(), onFailure);
+        this.preVotes = new PreVotes(settings.electionTimeoutMillis(), Utils::monotonicMs);
         this.appendThreads =
                 DefaultFixedThreadsExecutorGroupFactory.INSTANCE.newExecutorGroup(
                         2, "metadata-send-" + identity.nodeId() + "-", 10_000, true);
@@ -118,7 +121,7 @@ public final class RaftNode {
         NodeManager.getInstance().addAddress(self.getEndpoint());
         String group = GROUP_PREFIX + identity.clusterId();
         SuspendSignal.loadJRaftWithoutHandler();
-        node = new ResponsiveNode(group, self, votes);
+        node = new ResponsiveNode(group, self, votes, preVotes);
         if (!node.init(options)) {
             throw new MetadataStartException(
                     "the replicated log of " + identity.raftAddress() + " could not be started");
@@ -177,9 +180,12 @@ public final class RaftNode {
     }
 
     /** Once a heartbeat period, after the start. */
-    public void keepElectionTimer() {
+    public void keepElectionTimer(boolean isDraining) {
         readMembers().ifPresent(electionTimer::keepRunning);
-        if (leaderName().isPresent()) {
+        Optional<String> leader = leaderName();
+        if (leader.isPresent()) {
+            // A leader that is still running at the next election has probably lost its majority.
+            preVotes.leaderKnown(isDraining || leader.get().equals(name()));
             electionTimer.leaderKnown();
         }
     }
@@ -276,6 +282,16 @@ public final class RaftNode {
     public List<String> voters() {
         boolean leads = node.getNodeState() == State.STATE_LEADER;
         return addresses((leads ? newestMembers() : stateMachine.members()).listPeers());
+    }
+
+    /** Returns the other voters that answer this leader, or none if this member does not lead. */
+    public List<String> answeringVoters() {
+        List<String> names =
+                addresses(
+                        node.query(() -> node.isLeader() ? node.listAlivePeers() : null)
+                                .orElse(List.of()));
+        names.remove(name());
+        return names;
     }
 
     /**

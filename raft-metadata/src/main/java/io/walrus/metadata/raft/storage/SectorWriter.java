@@ -8,8 +8,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Rewrites one file of a single sector with one sync, where a rename would need two. Disks write a
- * sector atomically, and the content needs a checksum in case one does not. Not thread-safe.
+ * Rewrites one file of a single sector with one sync, where a rename would need two. Like the logs,
+ * it relies on the documented requirement that a disk writes a sector whole or not at all. Not
+ * thread-safe.
  */
 final class SectorWriter implements FileVoteStorage.Replacement {
     static final int SECTOR_BYTES = 512;

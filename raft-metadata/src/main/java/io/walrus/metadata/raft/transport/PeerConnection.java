@@ -34,6 +34,9 @@ public final class PeerConnection {
     private static final int PENDING_MAX = 10_000;
     private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** Raft's heartbeats time out sooner, but a new connection would not help a slow link. */
+    private static final long SILENCE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
+
     /** Handshakes are expensive, and a wrong certificate is not replaced quickly. */
     private static final long TLS_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -531,13 +534,25 @@ public final class PeerConnection {
         if (call == null) {
             return;
         }
-        if (isOpen && call.attempt().lastReadNanos - call.calledNanos() < 0) {
-            broken(call.attempt(), "no answer to " + call.frame().name() + " in time");
+        if (isOpen) {
+            breakIfSilent(call);
         }
         failed(
                 call.answer(),
                 isOpen ? PortException.Kind.NO_ANSWER : PortException.Kind.NOT_SENT,
                 "no answer to " + call.frame().name() + " from " + address + " in time");
+    }
+
+    private void breakIfSilent(Pending call) {
+        if (call.attempt().lastReadNanos - call.calledNanos() >= 0) {
+            return;
+        }
+        long leftNanos = call.calledNanos() + SILENCE_NANOS_MIN - System.nanoTime();
+        if (leftNanos > 0) {
+            timer.schedule(() -> breakIfSilent(call), leftNanos, TimeUnit.NANOSECONDS);
+        } else {
+            broken(call.attempt(), "no answer to " + call.frame().name() + " in time");
+        }
     }
 
     private void broken(Attempt which, String why) {
