@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
@@ -42,6 +43,9 @@ public final class ReplicaMonitor implements MaintainedPart {
 
     /** The same for followers that are live; longer, because they may only be busy. */
     private static final long LIVE_STALL_NANOS = 5_000_000_000L;
+
+    /** An append can wait for this many syncs, if a follower first seals the previous segment. */
+    private static final int SYNCS_PER_APPEND_MAX = 10;
 
     /** A node that restarts comes back to its segments. */
     private static final long ABSENT_NANOS = 5_000_000_000L;
@@ -184,11 +188,18 @@ public final class ReplicaMonitor implements MaintainedPart {
                 && live.size() > 1) {
             giveUp(segment, Set.of(), "too few of its replicas are live");
         } else if (!wasPaused
-                && stalledNanos > LIVE_STALL_NANOS
+                && stalledNanos > liveStallNanos()
                 && !known.replicas().containsAll(live)) {
             Set<Integer> silent = followers.silentFor(LIVE_STALL_NANOS);
             giveUp(segment, silent, "nodes " + silent + " are not confirming its entries");
         }
+    }
+
+    /** If all disks are as slow as this node's, other followers would only add more syncs. */
+    private long liveStallNanos() {
+        return Math.max(
+                LIVE_STALL_NANOS,
+                TimeUnit.MILLISECONDS.toNanos(SYNCS_PER_APPEND_MAX * replication.lastSyncMillis()));
     }
 
     /** Whether a recent tick came late, so that this node itself may have caused a stall. */

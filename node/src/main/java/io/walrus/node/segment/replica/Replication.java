@@ -333,4 +333,8 @@ public final class Replication implements Replicas, MaintainedPart {
     private boolean usesTerms() {
         return metadata.view().featureLevel() >= FeatureLevel.REPLICAS;
     }
+
+    long lastSyncMillis() {
+        return store.disk().lastSyncMillis();
+    }
 }

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -17,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * has a {@link WriteFault}, and otherwise only on request.
  *
  * <p>The disk hangs if a probe stays unanswered for {@link #HANG_TICKS} ticks in which the log
- * completes no sync or deletion either. A slow disk still completes some. Ticks are counted instead
- * of time, because a paused or starved process misses its ticks too.
+ * completes no sync or deletion either. A slow disk still completes some, and gets a little longer.
+ * Ticks are counted instead of time, because a paused or starved process misses its ticks too.
  *
  * <p>Any thread may call, and nothing blocks. The lock guards the fields that are not volatile, and
  * is never held during a call to the log or a listener.
@@ -27,6 +28,12 @@ public final class DiskWatch {
 
     static final long TICK_MILLIS = 500;
     static final int HANG_TICKS = 10;
+
+    /** The log does not report the few syncs in a row with which it prepares a file. */
+    private static final int UNREPORTED_SYNCS_MAX = 3;
+
+    /** A longer sync was a stall, which says little about the next one. */
+    private static final long SYNC_MILLIS_MAX = 2_000;
 
     /** The log refuses appends with about this much left, because it keeps a reserve. */
     static final long FULL_BELOW_BYTES = 8 << 20;
@@ -38,6 +45,7 @@ public final class DiskWatch {
     private volatile boolean wasRefused;
     private volatile boolean hasProgressed;
     private volatile boolean hasFailed;
+    private volatile long lastSyncMillis;
     private volatile Optional<WriteFault> fault = Optional.empty();
     private volatile long freeBytes = Long.MAX_VALUE;
 
@@ -147,7 +155,7 @@ public final class DiskWatch {
         boolean isWaiting;
         synchronized (this) {
             isWaiting = probe != null;
-            silentTicks = isWaiting && !hasProgressed ? Math.min(HANG_TICKS, silentTicks + 1) : 0;
+            silentTicks = isWaiting && !hasProgressed ? Math.min(hangTicks(), silentTicks + 1) : 0;
             hasProgressed = false;
         }
         publish();
@@ -157,12 +165,16 @@ public final class DiskWatch {
         return isWaiting;
     }
 
+    private int hangTicks() {
+        return HANG_TICKS + (int) (UNREPORTED_SYNCS_MAX * lastSyncMillis / TICK_MILLIS);
+    }
+
     private void publish() {
         synchronized (this) {
             Optional<WriteFault> now =
                     hasFailed
                             ? Optional.of(WriteFault.LOG_FAILED)
-                            : silentTicks == HANG_TICKS
+                            : silentTicks >= hangTicks()
                                     ? Optional.of(WriteFault.DISK_HANGS)
                                     : found;
             if (now.equals(fault)) {
@@ -179,6 +191,16 @@ public final class DiskWatch {
             hasWritten.set(true);
             ticker.request();
         }
+    }
+
+    /** Returns how long the latest sync took, up to two seconds, for waits that include syncs. */
+    public long lastSyncMillis() {
+        return lastSyncMillis;
+    }
+
+    public void synced(long nanos) {
+        lastSyncMillis = Math.min(SYNC_MILLIS_MAX, TimeUnit.NANOSECONDS.toMillis(nanos));
+        progressed();
     }
 
     /** The disk has completed a sync or a deletion. */

@@ -49,7 +49,7 @@ public final class ObservedEngine implements WalObserver {
 
     @Override
     public void synced(long nanos) {
-        disk.progressed();
+        disk.synced(nanos);
         syncs.ifPresent(times -> times.synced(nanos));
         observer.synced(nanos);
     }

@@ -101,6 +101,18 @@ final class ReplicaMonitorTest {
     }
 
     @Test
+    void followerGetsLongerIfTheDiskOfItsLeaderIsSlowToo() {
+        write(lead(1, 2));
+        open.store().disk().synced(2_000_000_000);
+
+        tickFor(19);
+        assertThat(metadata.proposed()).isEmpty();
+        tickFor(2);
+
+        assertThat(topic().lastSegment().replicas()).containsExactly(3, 1);
+    }
+
+    @Test
     void followerThatStoresNoCursorIsLeftOutToo() {
         lead(1, 2);
         replication.moveCursor(StoredSegment.of(topic(), 1).topic(), 1, new CursorPosition(1, 1));

@@ -57,6 +57,18 @@ final class DiskWatchTest {
     }
 
     @Test
+    void slowDiskHasTimeForSyncsThatTheLogDoesNotReport() {
+        answer = new CompletableFuture<>();
+        watch.check();
+        watch.synced(2_000_000_000);
+
+        scheduler.advance(10_000);
+        assertThat(watch.fault()).isEmpty();
+        scheduler.advance(2_000);
+        assertThat(watch.fault()).contains(WriteFault.DISK_HANGS);
+    }
+
+    @Test
     void freedSpaceIsNoticedWithoutAnyWrite() {
         answer = CompletableFuture.completedFuture(DiskWatch.FULL_BELOW_BYTES - 1);
         watch.check();
