@@ -143,7 +143,7 @@ public final class WalrusNode {
     }
 
     /**
-     * Stops the node. It first hands its topics over to other live nodes, for at most 18 seconds,
+     * Stops the node. It first hands its topics over to other live nodes, for at most five seconds,
      * or until no topic has moved for three seconds. It then rejects new requests, finishes those
      * in progress and releases its resources. This method may be called more than once; each future
      * completes when the node has stopped.

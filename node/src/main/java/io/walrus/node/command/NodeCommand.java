@@ -45,9 +45,7 @@ import picocli.CommandLine.Spec;
         modelTransformer = OptionFlags.class)
 class NodeCommand implements Callable<Integer> {
 
-    /** Longer than a handover, and shorter than the 30 seconds that the manifests allow. */
-    private static final long STOP_SECONDS_MAX = 25;
-
+    private static final long STOP_SECONDS_MAX = 10;
     private static final int FAILED = 1;
     private static final int MISUSED = 2;
     private static final int NO_MEMBER = 4;

@@ -35,6 +35,9 @@ public final class LeadershipTransfer implements MaintainedPart {
 
     private static final int CONCURRENT_MAX = RolloverQueue.RUNNING_MAX;
 
+    /** A slow node needs seconds to see the result of each round, so it should need only one. */
+    private static final int WITHOUT_SEAL_MAX = 8_192;
+
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final Rollover rollover;
@@ -78,6 +81,7 @@ public final class LeadershipTransfer implements MaintainedPart {
      */
     public CompletionStage<Void> begin() {
         CompletableFuture<Void> mine;
+        List<SegmentId> atOnce;
         synchronized (this) {
             if (done == null || done.isDone()) {
                 done = new CompletableFuture<>();
@@ -89,9 +93,26 @@ public final class LeadershipTransfer implements MaintainedPart {
             List<SegmentId> led = ledHere(metadata.view());
             led.stream().filter(isOpenHere).forEach(remaining::add);
             remaining.addAll(led);
+            atOnce =
+                    remaining.stream()
+                            .filter(rollover::leavesWithoutSeal)
+                            .limit(hasSuccessor() ? WITHOUT_SEAL_MAX : 0)
+                            .toList();
+            atOnce.forEach(remaining::remove);
+            inFlight.addAll(atOnce);
         }
+        atOnce.forEach(segment -> roll(segment, OptionalInt.empty()));
         proceed();
         return mine;
+    }
+
+    /**
+     * Moves the remaining topics without sealing their segments here, if their followers can do
+     * that. Call this only when the node is about to stop.
+     */
+    public void hurry() {
+        rollover.leaveSealsToFollowers();
+        begin();
     }
 
     /** Moves one topic outside of a transfer, unless it or too many others are being moved. */

@@ -91,6 +91,7 @@ public final class Rollover implements MaintainedPart {
     private final LeaderPins pins = new LeaderPins();
     private final RolloverQueue queue = new RolloverQueue(this::start);
     private volatile Supplier<List<Integer>> slowNodes = List::of;
+    private volatile boolean isOutOfTime;
 
     public Rollover(
             LeaseHolder self,
@@ -165,7 +166,9 @@ public final class Rollover implements MaintainedPart {
         CompletionStage<Void> left =
                 isLogStopped || isSealedFasterByOthers(led.get())
                         ? leaveWithoutLog(led.get())
-                        : rollOrGiveUp(led.get());
+                        : isLeftToFollowers(led.get())
+                                ? freezeAndLeave(led.get())
+                                : rollOrGiveUp(led.get());
         return left.whenComplete((done, failure) -> other.ifPresent(node -> successors.remove(id)));
     }
 
@@ -174,11 +177,45 @@ public final class Rollover implements MaintainedPart {
      */
     private boolean isSealedFasterByOthers(Leadership led) {
         return store.sickNodes().own().isPresent()
-                && toSeal(led).filter(this::hasLiveQuorum).isPresent();
+                && toSeal(led).filter(this::hasQuorumOfFollowers).isPresent();
     }
 
     private boolean hasLiveQuorum(SegmentMetadata segment) {
         return segment.liveHolders(metadata.view(), liveNodes.get()).size() >= segment.ackQuorum();
+    }
+
+    /**
+     * From now on, {@link #leave} has the followers seal a segment, since this node is stopping.
+     */
+    void leaveSealsToFollowers() {
+        isOutOfTime = true;
+    }
+
+    /** Whether {@link #leave} would only make a proposal, so that many can run at once. */
+    boolean leavesWithoutSeal(SegmentId id) {
+        return StoredSegment.find(metadata.view(), id)
+                .flatMap(this::current)
+                .filter(led -> isSealedFasterByOthers(led) || isLeftToFollowers(led))
+                .isPresent();
+    }
+
+    private boolean isLeftToFollowers(Leadership led) {
+        return isOutOfTime && toSeal(led).filter(this::hasQuorumOfFollowers).isPresent();
+    }
+
+    /** A node with a slow disk may not have seen yet that it is drained. */
+    private boolean hasQuorumOfFollowers(SegmentMetadata segment) {
+        var others = new HashSet<Integer>(liveNodes.get());
+        others.remove(self.nodeId());
+        return segment.liveHolders(metadata.view(), others).size() >= segment.ackQuorum();
+    }
+
+    /** Lets the cursor's moves in flight finish, so that no entry is delivered twice. */
+    private CompletionStage<Void> freezeAndLeave(Leadership led) {
+        return CompletableFuture.completedStage(led)
+                .thenCompose(this::freeze)
+                .thenCompose(still -> leaveWithoutLog(led))
+                .whenComplete((done, failure) -> thawIfSealed(led));
     }
 
     /**
@@ -537,11 +574,16 @@ public final class Rollover implements MaintainedPart {
         if (chosen != null && live.contains(chosen) && !view.isDraining(chosen)) {
             return place(view, topic, chosen, live);
         }
-        OptionalInt next =
-                mayStay
-                        ? atRollover(view, topic, live)
-                        : LeaderRotation.successor(view, topic, live);
+        OptionalInt next = mayStay ? atRollover(view, topic, live) : successor(view, topic, live);
         return place(view, topic, next.orElse(self.nodeId()), live);
+    }
+
+    /** The rollover of an unused segment gives it up too, and keeps the ordinary rotation. */
+    private OptionalInt successor(ClusterMetadata view, TopicMetadata topic, Set<Integer> live) {
+        SegmentMetadata last = topic.lastSegment();
+        return last.isUnused() && self.opened(last)
+                ? LeaderRotation.successor(view, topic, live)
+                : leaving.choose(view, topic, live);
     }
 
     private Placement place(

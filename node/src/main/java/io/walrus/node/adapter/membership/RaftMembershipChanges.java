@@ -28,7 +28,6 @@ import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
@@ -130,7 +129,8 @@ public final class RaftMembershipChanges implements MembershipChanges {
     /** Hands over what this node leads, and waits for as long as {@link HandoverWait} allows. */
     public CompletionStage<Void> transferBeforeStop() {
         SystemScheduler timer = newTimer();
-        CompletionStage<Void> expiry = HandoverWait.expiry(timer, this::ledCount);
+        CompletionStage<Void> expiry =
+                HandoverWait.expiry(timer, this::ledCount, parts.transfer()::hurry);
         return ours(expiry.acceptEither(transferLeadership(), ended -> {}))
                 .whenComplete((ended, failure) -> timer.close());
     }
@@ -159,14 +159,13 @@ public final class RaftMembershipChanges implements MembershipChanges {
 
     private CompletionStage<Void> transferMetadataLeadership() {
         RaftStatus status = metadata.status();
-        Optional<Integer> next =
+        boolean hasOtherVoter =
                 metadata.liveNodes().stream()
-                        .filter(node -> node != nodeId && status.voters().contains(node))
-                        .findFirst();
-        if (status.leader() != nodeId || next.isEmpty()) {
+                        .anyMatch(node -> node != nodeId && status.voters().contains(node));
+        if (status.leader() != nodeId || !hasOtherVoter) {
             return CompletableFuture.completedStage(null);
         }
-        return ours(metadata.transferLeadership(next.get()))
+        return ours(metadata.handOverLeadership())
                 .thenCompose(
                         asked ->
                                 await(

@@ -9,7 +9,9 @@ import org.junit.jupiter.api.Test;
 final class HandoverWaitTest {
     private final ManualScheduler scheduler = new ManualScheduler();
     private int led = 200;
-    private final CompletionStage<Void> expiry = HandoverWait.expiry(scheduler, () -> led);
+    private int hurries;
+    private final CompletionStage<Void> expiry =
+            HandoverWait.expiry(scheduler, () -> led, () -> hurries++);
 
     @Test
     void handoverWithoutProgressEndsAfterThreeSeconds() {
@@ -21,7 +23,8 @@ final class HandoverWaitTest {
 
     @Test
     void handoverContinuesUntilItStalls() {
-        pass(10, 1);
+        pass(1, 0);
+        pass(1, 1);
         pass(2, 0);
         assertThat(expiry).isNotDone();
         pass(1, 0);
@@ -30,10 +33,14 @@ final class HandoverWaitTest {
 
     @Test
     void slowHandoverLeavesTimeToStop() {
-        pass(17, 1);
+        pass(3, 1);
+        assertThat(hurries).isZero();
+        pass(1, 1);
+        assertThat(hurries).isOne();
         assertThat(expiry).isNotDone();
         pass(1, 1);
         assertThat(expiry).isCompleted();
+        assertThat(hurries).isOne();
         assertThat(scheduler.isIdle()).isTrue();
     }
 
