@@ -22,10 +22,12 @@ import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -51,6 +53,12 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
     /** A copy that takes longer goes on behind its answer. */
     private static final long COPY_MILLIS = 500;
 
+    /** A recovery repeats an unanswered request within this time. */
+    private static final long REPEAT_MILLIS = 2_000;
+
+    private record Fenced(StoredSegment segment, long count) {}
+
+    private final Map<Fenced, CompletionStage<Void>> fenceSyncs = new ConcurrentHashMap<>();
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
@@ -128,7 +136,7 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
         boolean wasDamaged = store.replicas().isDamaged(held);
         return store.writers()
                 .fence(held)
-                .thenCompose(this::whenDurable)
+                .thenCompose(count -> whenDurable(held, count))
                 .thenCompose(count -> fenced(held, count, isSealed, wasDamaged));
     }
 
@@ -136,10 +144,26 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
      * A log that syncs each append counts only durable entries, and a sync would write the files of
      * all other topics. A faulty log must still show that it can sync, since it will have to seal.
      */
-    private CompletionStage<Long> whenDurable(long count) {
+    private CompletionStage<Long> whenDurable(StoredSegment held, long count) {
         return store.syncsEachAppend() && store.writeFault().isEmpty()
                 ? CompletableFuture.completedStage(count)
-                : store.replicas().sync().thenApply(synced -> count);
+                : syncOnce(new Fenced(held, count)).thenApply(synced -> count);
+    }
+
+    /**
+     * On a slow disk, a request can time out before its sync ends, and so would each repetition.
+     */
+    private CompletionStage<Void> syncOnce(Fenced fenced) {
+        CompletionStage<Void> earlier = fenceSyncs.get(fenced);
+        if (earlier != null && store.writeFault().isEmpty()) {
+            return earlier;
+        }
+        CompletionStage<Void> sync = store.replicas().sync();
+        fenceSyncs.put(fenced, sync);
+        Runnable forget = () -> fenceSyncs.remove(fenced, sync);
+        Stages.onComplete(
+                sync, done -> scheduler.schedule(REPEAT_MILLIS, forget), failure -> forget.run());
+        return sync;
     }
 
     private CompletionStage<SegmentRecovery.Answer> fenced(

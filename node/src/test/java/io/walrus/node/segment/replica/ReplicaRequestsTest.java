@@ -134,6 +134,23 @@ final class ReplicaRequestsTest {
     }
 
     @Test
+    void repeatedFenceDoesNotWaitForAnotherSync() {
+        have("a");
+        fence();
+        finishNewestFirst();
+        replicas.moveCursor(segment.topic().segment(2), new CursorPosition(2, 1));
+        finishNewestFirst();
+        long before = open.store().stats().syncs();
+        replies.clear();
+
+        fence();
+        finishNewestFirst();
+
+        assertThat(fenced().getLong("count")).isOne();
+        assertThat(open.store().stats().syncs()).isEqualTo(before);
+    }
+
+    @Test
     void segmentWithoutEntriesGetsNoStreamAndStaysFenced() {
         fence();
         finishNewestFirst();
