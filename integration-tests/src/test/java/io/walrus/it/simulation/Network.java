@@ -22,7 +22,8 @@ final class Network {
     private static final long LATENCY_NANOS = 150_000;
     private static final int RETRANSMIT_MILLIS = 200;
 
-    private static final int BACKOFFS_MAX = 9;
+    /** These add up to more than the timeout of a request, and less than the longest delay. */
+    private static final int BACKOFFS_MAX = 5;
 
     enum Port {
         /** Clients, forwarded requests and replication. */
@@ -81,6 +82,11 @@ final class Network {
         for (Port port : ports.length == 0 ? Port.values() : ports) {
             faults.put(new Link(port, from, to), fault);
         }
+    }
+
+    /** Ends the faults of one direction of a link. */
+    void repair(int from, int to) {
+        faults.keySet().removeIf(link -> link.from() == from && link.to() == to);
     }
 
     /** Impairs what a node sends to all other nodes. Clients are not affected. */

@@ -17,6 +17,7 @@ import io.walrus.text.JsonText;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,6 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -53,6 +55,7 @@ public final class PeerLinks {
     private final LongAdder forwardedEntries = new LongAdder();
     private final LongAdder forwardedQuestions = new LongAdder();
     private volatile List<Context> loops = List.of();
+    private volatile Supplier<Set<Integer>> liveNodes = Set::of;
 
     /** Links over TCP. */
     public PeerLinks(Vertx vertx, PeerOptions options, Scheduler scheduler) {
@@ -72,6 +75,23 @@ public final class PeerLinks {
         this.pool = transport;
         this.requestTimeoutMillis = requestTimeoutMillis;
         this.scheduler = scheduler;
+    }
+
+    /** Sets the source of the nodes that have a lease and are not drained. */
+    public void preferLive(Supplier<Set<Integer>> nodes) {
+        liveNodes = nodes;
+    }
+
+    /** Orders the nodes to ask in turn. One that is not live may answer, but perhaps slowly. */
+    public Comparator<Integer> liveFirst() {
+        Set<Integer> live = liveNodes.get();
+        return Comparator.comparing(node -> !live.contains(node));
+    }
+
+    /** Chooses the replicas to ask together: the live ones if they are a majority, or else all. */
+    public List<Integer> worthAsking(List<Integer> replicas) {
+        List<Integer> live = replicas.stream().filter(liveNodes.get()::contains).toList();
+        return live.size() > replicas.size() / 2 ? live : replicas;
     }
 
     /** Sends a request that the other node answers itself or refuses; always completes. */

@@ -172,6 +172,7 @@ public final class DataPlaneWiring {
         LongSupplier clockNanos = scheduler::nanoTime;
 
         store.openRemoteReads(metadata, memory.budget(NodeMemory.Use.READ_AHEAD));
+        peers.preferLive(liveNodes);
         var reads = new SegmentReader(self, metadata, store, peers);
         var participants = new Participants(metadata, () -> requests().transactions(), scheduler);
         var appends =

@@ -23,7 +23,6 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -144,13 +143,14 @@ final class SummaryLinks {
         return found;
     }
 
-    /** The holder that is most likely to answer without reading the segment comes first. */
+    /** The live holder that is most likely to answer without reading the segment comes first. */
     private List<Integer> holdersOf(StoredSegment segment, SegmentMetadata known, long count) {
         int first =
                 store.replicas().producers().isKnown(segment, count) ? self : known.leaderNode();
         return known.holders(metadata.view()).stream()
                 .sorted(
-                        Comparator.<Integer, Boolean>comparing(node -> node != first)
+                        peers.liveFirst()
+                                .thenComparing(node -> node != first)
                                 .thenComparing(node -> node != self))
                 .toList();
     }

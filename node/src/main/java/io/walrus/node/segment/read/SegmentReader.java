@@ -496,8 +496,8 @@ public final class SegmentReader {
     }
 
     /**
-     * The nodes to ask, in order: this one first, and the others in turn from segment to segment.
-     * There are none until the replicas of an interrupted segment have agreed on its count.
+     * The nodes to ask, in order: this one, the live ones in turn from segment to segment, and the
+     * rest. There are none until the replicas of an interrupted segment have agreed on its count.
      */
     private List<Integer> replicasOf(ClusterMetadata view, SegmentMetadata segment) {
         if (segment.state() != SegmentState.SEALED) {
@@ -507,6 +507,7 @@ public final class SegmentReader {
         }
         List<Integer> holders = new ArrayList<>(segment.holders(view));
         Collections.rotate(holders, segment.number());
+        holders.sort(peers.liveFirst());
         if (holders.remove(Integer.valueOf(self.nodeId()))) {
             holders.add(0, self.nodeId());
         }

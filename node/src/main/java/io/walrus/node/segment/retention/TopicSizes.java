@@ -168,14 +168,14 @@ public final class TopicSizes {
         return new Usage(sizes, sizes.size() == topic.segments().size());
     }
 
-    /** Asks all other holders of the wanted segments, since the first may be down. */
+    /** Asks several holders of each wanted segment, since the first may have just failed. */
     private CompletionStage<List<JsonObject>> askHolders(
             TopicMetadata topic, Predicate<SegmentMetadata> isWanted) {
         ClusterMetadata view = metadata.view();
         return Stages.all(
                 topic.segments().stream()
                         .filter(isWanted)
-                        .flatMap(segment -> segment.holders(view).stream())
+                        .flatMap(segment -> peers.worthAsking(segment.holders(view)).stream())
                         .filter(id -> id != self.nodeId())
                         .distinct()
                         .sorted()
