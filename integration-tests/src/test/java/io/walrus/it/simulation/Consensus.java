@@ -305,7 +305,10 @@ final class Consensus {
     private void spread(Member leader) {
         long version = state().version();
         for (Member member : running.values()) {
-            network.send(leader.process, member.process, () -> member.advance(version));
+            network.send(
+                    leader.process,
+                    member.process,
+                    () -> member.store(version, () -> member.advance(version)));
         }
     }
 

@@ -105,6 +105,12 @@ final class DiskFaults {
         }
     }
 
+    /** Makes each sync of the entries and of the Raft log take this long; 0 ends that. */
+    static void slowDown(Machine machine, int syncMillis) {
+        machine.running().ifPresent(node -> node.setSyncMillis(syncMillis));
+        machine.running().ifPresent(node -> node.member().setSyncMillis(syncMillis));
+    }
+
     /** The Raft log is on the same disk. */
     static void stopRaftLog(Machine machine) {
         machine.note("FAULT: the Raft log cannot be written");

@@ -50,6 +50,7 @@ final class Member implements MetadataService {
     private long committedVersion;
 
     private boolean isLogStuck;
+    private long syncMillis;
     private long announcedVersion;
     private long proposals;
     private long leaseDeadlineNanos;
@@ -127,6 +128,20 @@ final class Member implements MetadataService {
             work.run();
         } finally {
             view = current;
+        }
+    }
+
+    /** Makes each change wait this long for the Raft log before the view shows it. */
+    void setSyncMillis(long millis) {
+        syncMillis = millis;
+    }
+
+    /** Stores the log up to a version, and then runs a step that may apply it. */
+    void store(long version, Runnable step) {
+        if (syncMillis == 0 || version <= view.version()) {
+            step.run();
+        } else {
+            process.schedule(syncMillis, step);
         }
     }
 
@@ -208,6 +223,11 @@ final class Member implements MetadataService {
     }
 
     private void answered(Outcome outcome, CompletableFuture<Outcome> result) {
+        long version = outcome instanceof Outcome.Applied applied ? applied.version() : 0;
+        store(version, () -> complete(outcome, result));
+    }
+
+    private void complete(Outcome outcome, CompletableFuture<Outcome> result) {
         if (outcome instanceof Outcome.Applied applied) {
             advance(applied.version());
             if (view.version() < applied.version()) {
@@ -233,15 +253,19 @@ final class Member implements MetadataService {
                                                         network.reply(
                                                                 leader.process,
                                                                 process,
-                                                                () -> {
-                                                                    advance(version);
-                                                                    result.complete(
-                                                                            view.version()
-                                                                                    >= version);
-                                                                }))),
+                                                                () -> catchUpTo(version, result)))),
                 true);
         process.schedule(PROPOSAL_MILLIS, () -> result.complete(false));
         return result;
+    }
+
+    private void catchUpTo(long version, CompletableFuture<Boolean> result) {
+        store(
+                version,
+                () -> {
+                    advance(version);
+                    result.complete(view.version() >= version);
+                });
     }
 
     /** Sends as soon as a leader can be reached, and then repeatedly if that is harmless. */
@@ -294,8 +318,12 @@ final class Member implements MetadataService {
     }
 
     private void renewed(Consensus.Renewal renewal, long deadlineNanos) {
-        advance(renewal.version());
         live = renewal.live();
+        store(renewal.version(), () -> extendLease(renewal, deadlineNanos));
+    }
+
+    private void extendLease(Consensus.Renewal renewal, long deadlineNanos) {
+        advance(renewal.version());
         if (renewal.isGranted()
                 && view.version() >= renewal.version()
                 && LeaseTerms.isReached(leaseDeadlineNanos, deadlineNanos)) {
