@@ -58,6 +58,7 @@ class SourceRulesTest {
                     "WritePause",
                     // These make a fault, or the time between two faults, last.
                     "ClusterFault",
+                    "ProposerTest",
                     "RandomFaultsTest",
                     "SlowDisk",
                     "TcpProxy",

@@ -15,6 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -67,7 +68,7 @@ final class SickMemberTest {
 
         impair(sick, Fault.PORT_BLOCKED);
 
-        Members.eventually(() -> others.stream().anyMatch(Members::leads));
+        awaitLeaderAmong(others);
         assertThat(Members.leads(others.get(0))).isFalse();
         awaitLeases(others, 0);
     }
@@ -83,7 +84,7 @@ final class SickMemberTest {
         network.cut(first);
         Members.await(leader.handOverLeadership());
 
-        Members.eventually(() -> Members.leads(others.get(1)));
+        awaitLeaderAmong(others.subList(1, 2));
     }
 
     @Test
@@ -117,7 +118,7 @@ final class SickMemberTest {
             var unused = sick.drain();
             Members.await(sick.handOverLeadership());
         }
-        Members.eventually(() -> without(sick).stream().anyMatch(Members::leads));
+        awaitLeaderAmong(without(sick));
 
         assertSteady(without(sick), term);
         assertThat(Members.leads(sick)).isFalse();
@@ -241,6 +242,12 @@ final class SickMemberTest {
             millis = 2 * millis + 200;
         }
         return millis;
+    }
+
+    private static void awaitLeaderAmong(List<RaftMetadata> healthy) {
+        Awaitility.await()
+                .atMost(20, TimeUnit.SECONDS)
+                .until(() -> healthy.stream().anyMatch(Members::leads));
     }
 
     private static void assertSteady(List<RaftMetadata> healthy, long earlierTerm) {
