@@ -89,6 +89,10 @@ public enum HealthCode {
             Severity.FAULT,
             "Node {node} cannot write, because its disk does not respond",
             "Check the disk, or replace the node"),
+    LINK_BROKEN(
+            Severity.FAULT,
+            "Node {node} is drained, because a link between it and other nodes is broken",
+            "Check the network and the firewalls in both directions; the node leads again once the link works"),
     NO_LEASE(
             Severity.FAULT,
             "Node {node} cannot write, because it has no lease",
@@ -113,6 +117,10 @@ public enum HealthCode {
             Severity.RISK,
             "Node {node} is drained, because its disk is much slower than those of the other nodes",
             "Check the disk and its I/O limits; the node leads again once the disk has recovered"),
+    LINK_SLOW(
+            Severity.RISK,
+            "Node {node} is drained, because a link between it and other nodes has become slow or loses packets",
+            "Check the network; the node leads again once the link has recovered"),
     TOO_FEW_REPLICAS(
             Severity.RISK,
             "There are too few replicas of {N segment}",

@@ -35,6 +35,8 @@ final class HealthWait {
     /** These put no entry at risk, and a restart with other settings is often their remedy. */
     private static final Set<String> HARMLESS =
             Set.of(
+                    HealthCode.DISK_SLOW.label(),
+                    HealthCode.LINK_SLOW.label(),
                     HealthCode.LIMIT_REACHED.label(),
                     HealthCode.MEMORY_EXHAUSTED.label(),
                     HealthCode.COMPACTION_STALLED.label(),

@@ -77,6 +77,13 @@ final class HealthWaitTest {
     }
 
     @Test
+    void slowNodeDoesNotPreventARestart() {
+        run(() -> health(METRICS, HealthCode.DISK_SLOW, HealthCode.LINK_SLOW));
+
+        assertThat(millis).isEqualTo(4_000);
+    }
+
+    @Test
     void outageOfTheObjectStoreDoesNotPreventARestart() {
         run(() -> health(METRICS, HealthCode.OBJECT_STORE_UNUSABLE));
 

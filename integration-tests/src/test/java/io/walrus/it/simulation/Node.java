@@ -61,6 +61,7 @@ final class Node {
     final NodeMemory memory =
             new NodeMemory(new MemoryPlan(1 << 30, 256 << 20), 1 << 20, System::nanoTime);
     final Quotas quotas;
+    final Gossip gossip;
 
     private final Cluster cluster;
     private final NodeProcess process;
@@ -93,6 +94,7 @@ final class Node {
         this.cluster = cluster;
         this.member = member;
         this.process = member.process;
+        this.gossip = new Gossip(cluster, member);
         this.quotas =
                 new Quotas(
                         () -> Quotas.policyIn(member.view()),
@@ -245,6 +247,7 @@ final class Node {
                         Upgrades.guard(member),
                         store,
                         peers,
+                        gossip,
                         gate,
                         options,
                         member::live,

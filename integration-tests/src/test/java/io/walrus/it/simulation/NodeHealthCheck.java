@@ -231,7 +231,9 @@ final class NodeHealthCheck implements HealthCheck.Member {
 
     @Override
     public ReplicaCounts replicaCounts() {
-        ReplicaCounts known = census.count(this::view, this::liveNodes).replicas();
+        ReplicaCounts known =
+                census.count(this::view, () -> parts.store().sickNodes().withFollowers(liveNodes()))
+                        .replicas();
         int lagging = parts.plane().replication().laggingSegments().size();
         return new ReplicaCounts(
                 known.segments() + lagging, known.replicas() + lagging, known.lost(), lagging);

@@ -75,6 +75,64 @@ final class ScriptedSlowDiskTest {
     }
 
     @Test
+    void veryLongSyncsShortenTheVerdict() {
+        run(
+                script -> {
+                    Machine slow = script.replicas().get(0);
+                    nodeOf(slow).setSyncMillis(2_000);
+                    List<Integer> drained = new ArrayList<>();
+                    time.afterMillis(9_000, () -> drained.addAll(state(script).draining()));
+                    appendFor(script, HANDOVER_MILLIS);
+
+                    assertThat(drained).containsExactly(slow.id);
+                });
+    }
+
+    @Test
+    void idleNodesMeasureTheirDisksForComparison() {
+        run(
+                script -> {
+                    script.clients.insist(new Command.Register("alone"));
+                    script.clients.insist(new Command.Replicas("alone", 1));
+                    script.clients.insist(new Command.Roll("alone"));
+                    time.runFor(500);
+                    Machine slow = script.cluster.leaderOf("alone");
+                    time.runFor(5_000);
+                    nodeOf(slow).setSyncMillis(300);
+                    for (int millis = 0; millis < HANDOVER_MILLIS; millis += 500) {
+                        nodeOf(slow)
+                                .serve(
+                                        new Command.Append("alone", Buffer.buffer("entry")),
+                                        false,
+                                        reply -> {});
+                        time.runFor(500);
+                    }
+
+                    assertThat(state(script).draining()).containsExactly(slow.id);
+                });
+    }
+
+    @Test
+    void slowNodeCountsAsAReplicaAndHoldsUpNoRollingRestart() {
+        run(
+                script -> {
+                    Machine slow = drainLeader(script, 300);
+                    script.clients.insist(new Command.Register("later"));
+                    assertThat(state(script).topic("later").orElseThrow().lastSegment().replicas())
+                            .hasSize(3)
+                            .endsWith(slow.id);
+                    time.runFor(HANDOVER_MILLIS);
+
+                    for (Node node : script.cluster.serving()) {
+                        assertThat(node.health().hasCaughtUp()).isTrue();
+                        assertThat(node.health().verdict().reasons())
+                                .extracting(reason -> reason.code())
+                                .containsExactly(HealthCode.DISK_SLOW);
+                    }
+                });
+    }
+
+    @Test
     void slowNodeRemainsAReplicaOfNewAndSealedSegments() {
         run(
                 script -> {

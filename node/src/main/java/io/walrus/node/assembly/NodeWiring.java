@@ -9,6 +9,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.net.ServerSSLOptions;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.raft.OutdatedDirectoryException;
+import io.walrus.metadata.raft.RaftGossip;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.metadata.raft.RaftStatus;
@@ -485,6 +486,7 @@ public final class NodeWiring {
                         Upgrades.guard(metadata),
                         store,
                         peers,
+                        new RaftGossip(metadata),
                         leasedWrites,
                         routingOptions,
                         metadata::liveNodes,

@@ -46,7 +46,9 @@ public enum Lane {
     CHECKING,
 
     /** The receiver waits for the object store, which must delay no other request. */
-    OBJECT_STORE;
+    OBJECT_STORE,
+    /** A probe measures the link, so it must wait behind no other request. */
+    PROBE;
 
     /** Returns the lane of a request, unless it is for a restarted or an inherited group. */
     public static Lane of(Command request) {
@@ -57,6 +59,7 @@ public enum Lane {
                     DIRECT;
             case READGEN, DUMPX, LOADX, LOADP, PAUSE, PAUSEX, TXOPEN, TXREAD, READZ, READKEY ->
                     DIRECT;
+            case HELLO -> PROBE;
             case HASOBJ -> OBJECT_STORE;
             case CURSCALL -> CURSOR;
             case TXMARK -> MARKER;

@@ -3,10 +3,13 @@ package io.walrus.node.segment;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.lease.Successors;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.SyncTimes;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.task.MaintainedPart;
+import io.walrus.node.task.SickNodes.Finding;
 import io.walrus.node.task.Sickness;
 import io.walrus.node.task.Ticker;
 import java.lang.System.Logger.Level;
@@ -22,8 +25,8 @@ import java.util.function.Supplier;
 
 /**
  * Keeps this node drained for either of two reasons: an operator or a planned stop has requested
- * it, or the node cannot write or has a slow disk ({@link DrainPolicy}). The node takes new
- * segments again only when neither applies.
+ * it, or the node cannot write or is sick ({@link DrainPolicy}). The node takes new segments again
+ * only when neither applies.
  *
  * <p>Any thread; nothing blocks. The lock guards the reasons, and keeps the requests to the
  * metadata in the order of their changes.
@@ -41,8 +44,10 @@ public final class Drain implements MaintainedPart {
     private final LeadershipTransfer transfer;
     private final Supplier<Map<Integer, Optional<WriteFault>>> others;
     private final IntFunction<Optional<Long>> syncMillisOf;
+    private final Supplier<Optional<Finding>> badLinks;
     private final LongSupplier clockNanos;
     private final DrainPolicy policy = new DrainPolicy();
+    private final Successors turns = new Successors();
     private final Ticker ticker = new Ticker(this::tick);
 
     private volatile Runnable metadataHandover = () -> {};
@@ -50,6 +55,7 @@ public final class Drain implements MaintainedPart {
     private boolean isForFault;
     private boolean isTransferring;
     private Optional<WriteFault> logged = Optional.empty();
+    private Optional<Finding> lastBadLinks = Optional.empty();
     private int ticks;
 
     /** Used only by the ticker. */
@@ -58,6 +64,7 @@ public final class Drain implements MaintainedPart {
     /**
      * @param others the other live nodes that answer, each with its fault if it has one
      * @param syncMillisOf how long the syncs of one of them take
+     * @param badLinks the diagnosis of this node's links; call {@link #check} while there is one
      */
     public Drain(
             int self,
@@ -66,6 +73,7 @@ public final class Drain implements MaintainedPart {
             LeadershipTransfer transfer,
             Supplier<Map<Integer, Optional<WriteFault>>> others,
             IntFunction<Optional<Long>> syncMillisOf,
+            Supplier<Optional<Finding>> badLinks,
             LongSupplier clockNanos) {
         this.self = self;
         this.metadata = metadata;
@@ -73,6 +81,7 @@ public final class Drain implements MaintainedPart {
         this.transfer = transfer;
         this.syncMillisOf = syncMillisOf;
         this.others = others;
+        this.badLinks = badLinks;
         this.clockNanos = clockNanos;
         store.disk().onChange(ticker::request);
         store.syncTimes().whileSlow(ticker::request);
@@ -83,14 +92,19 @@ public final class Drain implements MaintainedPart {
         metadataHandover = handover;
     }
 
+    /** Decides again soon. */
+    public void check() {
+        ticker.request();
+    }
+
     /** Drains this node until {@link #undo}; completes like {@link MetadataService#drain}. */
     public synchronized CompletionStage<Void> request() {
         isRequested = true;
-        store.sickNodes().setOwn(self, Optional.empty());
+        publishVerdict();
         return metadata.drain();
     }
 
-    /** Withdraws the request. A node that is slow or cannot write stays drained. */
+    /** Withdraws the request. A node that is sick or cannot write stays drained. */
     public synchronized CompletionStage<Void> undo() {
         isRequested = false;
         return isForFault ? CompletableFuture.completedStage(null) : undrain();
@@ -101,7 +115,7 @@ public final class Drain implements MaintainedPart {
         return metadata.undrain();
     }
 
-    /** Runs while this node is slow or cannot write, and until it takes segments again. */
+    /** Runs while this node is sick or cannot write, and until it takes segments again. */
     @Override
     public void addTickers(BiConsumer<Period, Ticker> tickers) {
         tickers.accept(Period.SLOW, ticker);
@@ -127,8 +141,11 @@ public final class Drain implements MaintainedPart {
         var syncs =
                 new DrainPolicy.Syncs(
                         times.typicalMillis().orElse(0L),
+                        times.slowFor(),
                         successors.stream().map(syncMillisOf::apply).toList(),
                         view.nodes().size());
+        Optional<Finding> links = badLinks.get();
+        lastBadLinks = links.isPresent() ? links : lastBadLinks;
         boolean drains =
                 policy.drains(
                         new DrainPolicy.Facts(
@@ -136,15 +153,10 @@ public final class Drain implements MaintainedPart {
                                 store.disk().hasRoomToSpare(),
                                 successors.size(),
                                 quorumOf(view.replicasOf(0)),
-                                syncs),
+                                syncs,
+                                links.isPresent()),
                         clockNanos.getAsLong());
-        // A node that is about to stop or leave must not be given new replicas.
-        store.sickNodes()
-                .setOwn(
-                        self,
-                        policy.isDrainedAsSlow() && !isRequested
-                                ? Optional.of(Sickness.DISK_SLOW)
-                                : Optional.empty());
+        publishVerdict();
         if (policy.needsSyncs(clockNanos.getAsLong())) {
             times.probe();
         }
@@ -160,16 +172,39 @@ public final class Drain implements MaintainedPart {
         if (!isForFault && policy.isFaultSettled(clockNanos.getAsLong())) {
             handOverWhatOthersCanWrite(view, successors);
         }
-        return isForFault || fault.isPresent() || syncs.ownMillis() >= SyncTimes.SLOW_MILLIS;
+        return isForFault
+                || links.isPresent()
+                || fault.isPresent()
+                || syncs.ownMillis() >= SyncTimes.SLOW_MILLIS;
+    }
+
+    private void publishVerdict() {
+        Optional<Finding> found = policy.isDrainedForLinks() ? lastBadLinks : slowDisk();
+        store.sickNodes()
+                .recordOwn(
+                        self,
+                        found.map(one -> new Finding(one.sickness(), one.detail(), isRequested)));
+    }
+
+    private Optional<Finding> slowDisk() {
+        String detail =
+                store.syncTimes().typicalMillis().map("a sync takes %s ms"::formatted).orElse("");
+        return policy.isDrainedAsSlow()
+                ? Optional.of(new Finding(Sickness.DISK_SLOW, detail, false))
+                : Optional.empty();
     }
 
     private void change(boolean drains) {
         isForFault = drains;
         isTransferring = false;
         if (drains) {
-            String why = policy.isDrainedAsSlow() ? "has a slow disk" : "cannot write";
+            String why = store.sickNodes().own().map(Sickness::phrase).orElse("cannot write");
             LOG.log(Level.WARNING, "This node " + why + ", so it hands its topics to other nodes");
             metadata.drain().thenRun(this::transferIfDrained);
+            if (store.sickNodes().own().isPresent()) {
+                // Its own view may take seconds to show the drain.
+                transferIfDrained();
+            }
         } else if (!isRequested) {
             LOG.log(
                     Level.WARNING,
@@ -193,11 +228,10 @@ public final class Drain implements MaintainedPart {
             return;
         }
         for (SegmentId led : transfer.ledHere(view)) {
-            int replicas = view.replicasOf(view.topic(led.topic()).orElseThrow());
-            if (quorumOf(replicas) <= successors.size()) {
-                transfer.handOver(
-                        led,
-                        successors.get(Math.floorMod(led.topic().hashCode(), successors.size())));
+            TopicMetadata topic = view.topic(led.topic()).orElseThrow();
+            if (quorumOf(view.replicasOf(topic)) <= successors.size()) {
+                turns.choose(view, topic, successors)
+                        .ifPresent(next -> transfer.handOver(led, next));
             }
         }
     }

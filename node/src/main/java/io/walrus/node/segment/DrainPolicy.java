@@ -8,8 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Decides when a node that cannot write, or whose disk is slow, is drained, and when it takes
- * segments again.
+ * Decides when a node that cannot write, or is sick, is drained, and when it takes segments again.
  *
  * <p>It is drained only while enough other nodes can take over. Otherwise a handover would gain
  * nothing, and the cluster needs every node that still serves reads and cursors. Each change waits
@@ -54,9 +53,11 @@ final class DrainPolicy {
      * The typical durations of syncs.
      *
      * @param ownMillis 0 if it is unknown
+     * @param slowFor see {@link SyncTimes#slowFor}
      * @param successorsMillis one for each successor; empty if that node reports none
      */
-    record Syncs(long ownMillis, List<Optional<Long>> successorsMillis, int members) {
+    record Syncs(
+            long ownMillis, Duration slowFor, List<Optional<Long>> successorsMillis, int members) {
 
         /** Idle nodes count as faster, since a large cluster may have only a few busy ones. */
         boolean isMajorityFaster(int factor) {
@@ -78,9 +79,15 @@ final class DrainPolicy {
      * @param hasRoom whether the disk is well clear of full
      * @param successors the number of {@link #successors}
      * @param quorum how many nodes acknowledge an entry, with the default number of replicas
+     * @param hasBadLinks whether the node is to blame for bad links, and a majority can replace it
      */
     record Facts(
-            Optional<WriteFault> fault, boolean hasRoom, int successors, int quorum, Syncs syncs) {
+            Optional<WriteFault> fault,
+            boolean hasRoom,
+            int successors,
+            int quorum,
+            Syncs syncs,
+            boolean hasBadLinks) {
 
         /** A log that has stopped is of no use as a leader, unless there is no other. */
         boolean isNeeded() {
@@ -94,8 +101,12 @@ final class DrainPolicy {
     private final Lasting needed = new Lasting();
     private final Lasting slow = new Lasting();
     private final Lasting slowerThanMost = new Lasting();
+    private final Lasting goodLinks = new Lasting();
+    private final Lasting badLinks = new Lasting();
     private boolean isDrained;
+    private boolean isForLinks;
     private boolean isForSlowDisk;
+    private boolean hadFault;
     private Duration beforeUndrain = BEFORE_UNDRAIN;
     private Optional<Long> recoveredNanos = Optional.empty();
 
@@ -129,14 +140,27 @@ final class DrainPolicy {
                                 >= (isDrainedAsSlow() ? RECOVERED_MILLIS : SyncTimes.SLOW_MILLIS);
         slow.update(isSlow, nowNanos);
         slowerThanMost.update(isSlow && syncs.isMajorityFaster(SLOW_FACTOR), nowNanos);
+        // A few very long syncs have already taken longer than any brief stall.
+        Duration beforeSlowDrain =
+                syncs.slowFor().compareTo(BEFORE_SLOW_DRAIN) > 0 ? BEFORE_DRAIN : BEFORE_SLOW_DRAIN;
         boolean isOutlier =
-                slowerThanMost.hasLasted(BEFORE_SLOW_DRAIN, nowNanos)
+                slowerThanMost.hasLasted(beforeSlowDrain, nowNanos)
                         && (isDrained || syncs.isAnyMeasuredFaster());
+        badLinks.update(facts.hasBadLinks(), nowNanos);
+        boolean isBadlyLinked = badLinks.hasLasted(BEFORE_DRAIN, nowNanos);
+        goodLinks.update(!facts.hasBadLinks(), nowNanos);
+        isForLinks =
+                isBadlyLinked
+                        || (isDrainedForLinks() && !goodLinks.hasLasted(beforeUndrain, nowNanos));
         isForSlowDisk = isOutlier || (isDrainedAsSlow() && !hasFault);
-        recovered.update(!hasFault && !isSlow && facts.hasRoom(), nowNanos);
-        needed.update(
-                isSlow ? !syncs.isMajorityFaster(SLOW_FACTOR / 2) : facts.isNeeded(), nowNanos);
-        if (!isDrained && (isOutlier || replaceable.hasLasted(BEFORE_DRAIN, nowNanos))) {
+        hadFault = hasFault || (isDrained && hadFault);
+        recovered.update(
+                !hasFault && !isSlow && !facts.hasBadLinks() && (facts.hasRoom() || !hadFault),
+                nowNanos);
+        boolean isNeeded = isSlow ? !syncs.isMajorityFaster(SLOW_FACTOR / 2) : facts.isNeeded();
+        needed.update(isNeeded && !facts.hasBadLinks(), nowNanos);
+        if (!isDrained
+                && (isOutlier || isBadlyLinked || replaceable.hasLasted(BEFORE_DRAIN, nowNanos))) {
             isDrained = true;
             boolean isRelapse =
                     recoveredNanos.filter(at -> nowNanos - at < RELAPSE.toNanos()).isPresent();
@@ -151,7 +175,11 @@ final class DrainPolicy {
         return isDrained;
     }
 
-    /** Whether the node is drained although it can write. */
+    boolean isDrainedForLinks() {
+        return isDrained && isForLinks;
+    }
+
+    /** Whether the node is drained because of a disk that is slow, but can be written. */
     boolean isDrainedAsSlow() {
         return isDrained && isForSlowDisk;
     }

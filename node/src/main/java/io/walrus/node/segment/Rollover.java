@@ -90,7 +90,6 @@ public final class Rollover implements MaintainedPart {
     private final Successors leaving = new Successors();
     private final LeaderPins pins = new LeaderPins();
     private final RolloverQueue queue = new RolloverQueue(this::start);
-    private volatile Supplier<List<Integer>> slowNodes = List::of;
     private volatile boolean isOutOfTime;
 
     public Rollover(
@@ -108,11 +107,6 @@ public final class Rollover implements MaintainedPart {
         this.cursors = cursors;
         this.replicas = replicas;
         this.liveNodes = liveNodes;
-    }
-
-    /** Sets the drained nodes that still follow new segments if too few other nodes are live. */
-    public void keepAsFollowers(Supplier<List<Integer>> nodes) {
-        slowNodes = nodes;
     }
 
     public LeaderPins pins() {
@@ -176,6 +170,10 @@ public final class Rollover implements MaintainedPart {
      * A rollover needs several syncs on this node, whereas a quorum of followers needs none here.
      */
     private boolean isSealedFasterByOthers(Leadership led) {
+        if (store.sickNodes().isAvoided(self.nodeId())) {
+            // This node may be unable to reach any follower.
+            return toSeal(led).filter(SegmentMetadata::isReplicated).isPresent();
+        }
         return store.sickNodes().own().isPresent()
                 && toSeal(led).filter(this::hasQuorumOfFollowers).isPresent();
     }
@@ -589,7 +587,8 @@ public final class Rollover implements MaintainedPart {
     private Placement place(
             ClusterMetadata view, TopicMetadata topic, int leader, Set<Integer> live) {
         Placement placed = ReplicaPlacement.next(view, topic, leader, live);
-        return ReplicaPlacement.filledUp(placed, view.replicasOf(topic), slowNodes.get());
+        return ReplicaPlacement.filledUp(
+                placed, view.replicasOf(topic), store.sickNodes().followers());
     }
 
     /**

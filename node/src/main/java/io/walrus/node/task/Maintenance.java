@@ -25,7 +25,7 @@ public final class Maintenance {
 
     private record Periodic(Period period, Ticker ticker) {}
 
-    private static final long SLOW_TICK_MILLIS = 500;
+    public static final long SLOW_TICK_MILLIS = 500;
 
     /** How many topics one round of the monitor checks although they have not changed. */
     private static final int SWEPT_TOPICS_MAX = 256;

@@ -1,7 +1,10 @@
 package io.walrus.node.task;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -12,12 +15,24 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class SickNodes {
 
-    private final Map<Integer, Sickness> byNode = new ConcurrentHashMap<>();
+    /**
+     * The verdict on one node.
+     *
+     * @param detail the evidence, for operators; it may be empty
+     * @param isLeaving whether an operator or a planned stop has drained the node too
+     */
+    public record Finding(Sickness sickness, String detail, boolean isLeaving) {}
+
+    private final Map<Integer, Finding> byNode = new ConcurrentHashMap<>();
 
     private volatile Optional<Sickness> own = Optional.empty();
 
     /** Returns why a node, which may be this one, is sick. */
     public Optional<Sickness> of(int node) {
+        return findingOf(node).map(Finding::sickness);
+    }
+
+    public Optional<Finding> findingOf(int node) {
         return Optional.ofNullable(byNode.get(node));
     }
 
@@ -30,14 +45,40 @@ public final class SickNodes {
         return of(node).filter(Sickness::isAvoided).isPresent();
     }
 
+    /** Returns the nodes that lead nothing because they are slow, but still serve as replicas. */
+    public List<Integer> followers() {
+        return byNode.keySet().stream().filter(this::isFollower).sorted().toList();
+    }
+
+    public boolean isFollower(int node) {
+        return findingOf(node)
+                .filter(found -> found.sickness() != Sickness.LINK_BROKEN && !found.isLeaving())
+                .isPresent();
+    }
+
+    /** Returns the nodes whose replicas count: the live ones, and the {@link #followers}. */
+    public Set<Integer> withFollowers(Set<Integer> live) {
+        var nodes = new TreeSet<>(live);
+        nodes.addAll(followers());
+        return nodes;
+    }
+
     /** Records the verdict on this node. */
-    public void setOwn(int self, Optional<Sickness> sickness) {
-        own = sickness;
-        set(self, sickness);
+    public void recordOwn(int self, Optional<Finding> finding) {
+        own = finding.map(Finding::sickness);
+        record(self, finding);
     }
 
     /** Records the verdict on another node; empty means that the node is not sick. */
+    public void record(int node, Optional<Finding> finding) {
+        byNode.compute(node, (same, before) -> finding.orElse(null));
+    }
+
     public void set(int node, Optional<Sickness> sickness) {
-        byNode.compute(node, (same, before) -> sickness.orElse(null));
+        record(node, sickness.map(one -> new Finding(one, "", false)));
+    }
+
+    public void setOwn(int self, Optional<Sickness> sickness) {
+        recordOwn(self, sickness.map(one -> new Finding(one, "", false)));
     }
 }

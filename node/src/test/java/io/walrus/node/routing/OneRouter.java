@@ -56,6 +56,7 @@ public final class OneRouter implements AutoCloseable {
                         metadata,
                         open.store(),
                         links,
+                        new NoGossip(),
                         (segment, epoch) ->
                                 metadata.view()
                                         .segment(segment)

@@ -177,6 +177,7 @@ class RoutingVerticleTest {
                         metadata,
                         open.store(),
                         peers,
+                        new NoGossip(),
                         (segment, epoch) -> true,
                         OPTIONS,
                         () -> Set.of(1),

@@ -18,9 +18,9 @@ final class DrainPolicyTest {
 
     private static final Optional<WriteFault> FULL = Optional.of(WriteFault.DISK_FULL);
     private static final Optional<WriteFault> FAILED = Optional.of(WriteFault.LOG_FAILED);
-    private static final Syncs UNKNOWN = new Syncs(0, List.of(), 3);
+    private static final Syncs UNKNOWN = new Syncs(0, Duration.ZERO, List.of(), 3);
     private static final long IDLE = -1;
-    private static final Facts WELL = new Facts(Optional.empty(), true, 2, 2, UNKNOWN);
+    private static final Facts WELL = new Facts(Optional.empty(), true, 2, 2, UNKNOWN, false);
 
     private final DrainPolicy policy = new DrainPolicy();
     private long nowNanos;
@@ -109,12 +109,12 @@ final class DrainPolicyTest {
                 Arrays.stream(othersMillis)
                         .mapToObj(its -> Optional.of(its).filter(known -> known != IDLE))
                         .toList();
-        var syncs = new Syncs(ownMillis, others, others.size() + 1);
-        return new Facts(Optional.empty(), true, others.size(), 2, syncs);
+        var syncs = new Syncs(ownMillis, Duration.ZERO, others, others.size() + 1);
+        return new Facts(Optional.empty(), true, others.size(), 2, syncs, false);
     }
 
     private static Facts faulty(Optional<WriteFault> fault, int successors) {
-        return new Facts(fault, false, successors, 2, UNKNOWN);
+        return new Facts(fault, false, successors, 2, UNKNOWN, false);
     }
 
     /** Empty if the decision is not made within 100 seconds. */

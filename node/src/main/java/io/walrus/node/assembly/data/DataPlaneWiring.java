@@ -10,6 +10,7 @@ import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.metadata.lease.MemberGossip;
 import io.walrus.node.adapter.membership.RaftMembershipChanges;
 import io.walrus.node.adapter.spi.AdapterParts;
 import io.walrus.node.adapter.verb.BackupHandlers;
@@ -65,6 +66,7 @@ import io.walrus.node.operation.transaction.TransactionLinks;
 import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.peer.probe.LinkMonitor;
 import io.walrus.node.routing.Router;
 import io.walrus.node.routing.RoutingOptions;
 import io.walrus.node.routing.RoutingVerticle;
@@ -155,6 +157,7 @@ public final class DataPlaneWiring {
             MetadataService metadata,
             SegmentStore store,
             PeerLinks peers,
+            MemberGossip gossip,
             WriteGate gate,
             RoutingOptions options,
             Supplier<Set<Integer>> liveNodes,
@@ -180,7 +183,13 @@ public final class DataPlaneWiring {
         PartitionTransactions partitionTransactions = appends.transactions();
         var warnings = new ChangeWarnings(this::endOf);
         var changes =
-                new TopicChanges(metadata, liveNodes, options.topicsMax(), scheduler, warnings);
+                new TopicChanges(
+                        metadata,
+                        liveNodes,
+                        store.sickNodes(),
+                        options.topicsMax(),
+                        scheduler,
+                        warnings);
         var router =
                 new Router(
                         self.nodeId(),
@@ -252,6 +261,7 @@ public final class DataPlaneWiring {
         var survey =
                 new NodeSurvey(
                         self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
+        var links = new LinkMonitor(self, metadata, gossip, peers, store, liveNodes, scheduler);
         var drain =
                 new Drain(
                         self.nodeId(),
@@ -260,8 +270,10 @@ public final class DataPlaneWiring {
                         transfer,
                         survey::liveOthers,
                         survey::syncMillisOf,
+                        links::diagnosis,
                         clockNanos);
-        rollover.keepAsFollowers(survey::slowNodes);
+        links.whileSick(drain::check);
+        links.whileSick(survey.ticker()::request);
         var rebalancer =
                 new Rebalancer(
                         self,
@@ -467,6 +479,7 @@ public final class DataPlaneWiring {
         maintenance.add(rollover);
         maintenance.add(removed);
         maintenance.add(transfer);
+        maintenance.add(links);
         maintenance.add(drain);
         maintenance.add(new UnreplicatedSegments(self, metadata, rollover));
         maintenance.add(replicaMonitor);

@@ -10,6 +10,8 @@ import io.walrus.node.storage.packed.PackedSegment;
 import io.walrus.node.storage.remote.Ownership;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.FailingWork;
+import io.walrus.node.task.SickNodes;
+import io.walrus.node.task.Sickness;
 import io.walrus.node.task.Stalls;
 import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.HealthCode;
@@ -32,14 +34,7 @@ public final class LocalFaults {
             int node, ClusterMetadata view, ObservedParts plane, SegmentStore store) {
         List<HealthReason> faults = new ArrayList<>(ofStalls(node, plane.stalls().stalled()));
         store.writeFault().ifPresent(fault -> faults.add(HealthReason.of(codeOf(fault), node)));
-        if (store.sickNodes().own().isPresent()) {
-            String detail =
-                    store.syncTimes()
-                            .typicalMillis()
-                            .map("a sync takes %s ms"::formatted)
-                            .orElse("");
-            faults.add(HealthReason.of(HealthCode.DISK_SLOW, node, detail));
-        }
+        ofSickness(node, store.sickNodes()).ifPresent(faults::add);
         List<TopicFailure> loads = plane.coordinators().failedLoads();
         List<TopicFailure> damage = damage(node, view, store).toList();
         add(faults, HealthCode.GROUP_STATE_LOST, node, only(loads, true));
@@ -58,6 +53,12 @@ public final class LocalFaults {
         add(faults, HealthCode.REQUESTS_FAILING, node, stuck);
         add(faults, HealthCode.COMPACTION_STALLED, node, named(plane.cleaner().stuck()));
         return faults;
+    }
+
+    /** Returns the verdict on any node, which is known even if that node does not answer. */
+    public static Optional<HealthReason> ofSickness(int node, SickNodes sick) {
+        return sick.findingOf(node)
+                .map(found -> HealthReason.of(codeOf(found.sickness()), node, found.detail()));
     }
 
     /** A store that fails a probe explains all the work that fails. */
@@ -147,6 +148,14 @@ public final class LocalFaults {
         return failures.stream()
                 .map(one -> new TopicFailure(one.topic(), one.topic() + ": " + one.cause(), false))
                 .toList();
+    }
+
+    private static HealthCode codeOf(Sickness sickness) {
+        return switch (sickness) {
+            case DISK_SLOW -> HealthCode.DISK_SLOW;
+            case LINK_SLOW -> HealthCode.LINK_SLOW;
+            case LINK_BROKEN -> HealthCode.LINK_BROKEN;
+        };
     }
 
     private static HealthCode codeOf(WriteFault fault) {

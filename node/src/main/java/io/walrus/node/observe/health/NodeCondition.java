@@ -12,8 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * What only one node knows about itself. Nodes send it to each other in reply to HEALTH.
@@ -84,8 +86,14 @@ public record NodeCondition(
 
     /** The condition of a node that has not answered. */
     public static NodeCondition down(int id, String cause) {
+        return down(id, cause, Optional.empty());
+    }
+
+    /** The same for a node that may have reported a sickness on its Raft port. */
+    public static NodeCondition down(int id, String cause, Optional<HealthReason> sickness) {
+        var silence = Stream.of(HealthReason.of(HealthCode.NODE_DOWN, id, cause));
         return new NodeCondition(
-                id, 0, false, 0, List.of(HealthReason.of(HealthCode.NODE_DOWN, id, cause)), true);
+                id, 0, false, 0, Stream.concat(silence, sickness.stream()).toList(), true);
     }
 
     boolean isUp() {

@@ -74,6 +74,9 @@ enum MetricName {
             Type.HISTOGRAM,
             "Time from a segment becoming full until the cluster has recorded its seal and the"
                     + " next leader"),
+    SICK(
+            "1 while this node leads nothing because of a slow disk or a bad link",
+            node -> node.sickNodes().own().isPresent() ? 1 : 0),
     LEASE_LEFT_SECONDS(
             "Time left on this node's lease; at 0, the node cannot write",
             node -> Math.max(0, node.leaseNanosLeft()) / 1e9),

@@ -21,6 +21,7 @@ import io.walrus.node.task.Limits;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SharedRounds;
+import io.walrus.node.task.Sickness;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -30,6 +31,7 @@ import io.walrus.report.RebalanceReport;
 import io.walrus.text.HostPort;
 import io.walrus.text.JsonText;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -230,7 +232,12 @@ public final class HealthCheck {
     }
 
     private Optional<String> decideCatchUp(List<NodeCondition> nodes) {
-        Optional<String> awaited = awaited(self.id(), nodes, self.view(), self.liveNodes());
+        // A slow node must catch up itself, but no other node waits for it.
+        var counted = new HashSet<>(self.liveNodes());
+        if (parts.store().sickNodes().isFollower(self.id())) {
+            counted.add(self.id());
+        }
+        Optional<String> awaited = awaited(self.id(), nodes, self.view(), counted);
         if (awaited.isEmpty()) {
             hasCaughtUp = true;
         }
@@ -252,7 +259,9 @@ public final class HealthCheck {
         var answer = new CompletableFuture<NodeCondition>();
         boolean isExpected =
                 self.liveNodes().contains(node.id()) || self.view().isDraining(node.id());
-        long millis = isExpected ? ANSWER_MILLIS_MAX : NOT_LIVE_MILLIS_MAX;
+        boolean isBroken =
+                parts.store().sickNodes().of(node.id()).equals(Optional.of(Sickness.LINK_BROKEN));
+        long millis = isExpected && !isBroken ? ANSWER_MILLIS_MAX : NOT_LIVE_MILLIS_MAX;
         Runnable cancel = scheduler.scheduleTimeout(millis, () -> answer.complete(down(node)));
         Stages.onSuccess(
                 parts.peers()
@@ -289,8 +298,11 @@ public final class HealthCheck {
         }
     }
 
-    private static NodeCondition down(NodeMetadata node) {
-        return NodeCondition.down(node.id(), "at " + addressOf(node));
+    private NodeCondition down(NodeMetadata node) {
+        return NodeCondition.down(
+                node.id(),
+                "at " + addressOf(node),
+                LocalFaults.ofSickness(node.id(), parts.store().sickNodes()));
     }
 
     private static String addressOf(NodeMetadata node) {

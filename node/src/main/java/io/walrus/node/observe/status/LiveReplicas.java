@@ -11,7 +11,8 @@ import java.util.function.BiFunction;
 
 /**
  * Which replicas segments lack, by one view. A node that is away, draining or lagging is not
- * counted on: one more node that stops would leave too few.
+ * counted on: one more node that stops would leave too few. A node that is drained only because it
+ * is slow does count.
  */
 public final class LiveReplicas {
 
@@ -20,7 +21,7 @@ public final class LiveReplicas {
     private final Set<Integer> live;
 
     public LiveReplicas(ClusterMetadata view, NodeStatus status) {
-        this(view, status.liveNodes(), status::lagging);
+        this(view, status.replicaNodes(), status::lagging);
     }
 
     /**

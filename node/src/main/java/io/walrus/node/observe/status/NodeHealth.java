@@ -1,7 +1,9 @@
 package io.walrus.node.observe.status;
 
+import io.walrus.node.task.Sickness;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Whether a node can serve, in one sentence and with its reasons.
@@ -33,6 +35,9 @@ public record NodeHealth(boolean ready, List<String> problems, String sentence) 
             problems.add(
                     "this node has no lease and cannot write, because its heartbeats do not reach"
                             + " the metadata leader");
+        } else if (node.sickNodes().own().equals(Optional.of(Sickness.LINK_BROKEN))) {
+            problems.add(
+                    "a link between this node and others is broken; 'walrus cluster health' shows which");
         }
         return of(node, problems);
     }
@@ -46,7 +51,7 @@ public record NodeHealth(boolean ready, List<String> problems, String sentence) 
         if (!problems.isEmpty()) {
             return who + " is not ready: " + problems.get(0) + ".";
         }
-        int live = node.liveNodes().size();
+        int live = node.replicaNodes().size();
         int all = node.view().nodes().size();
         long topics = node.topicCounts().topics();
         return "%s is ready; %s; %d %s%s."

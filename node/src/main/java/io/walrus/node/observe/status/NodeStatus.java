@@ -34,6 +34,7 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -55,6 +56,11 @@ public interface NodeStatus {
 
     /** The nodes that the metadata leader counts as alive. */
     SortedSet<Integer> liveNodes();
+
+    /** The nodes whose replicas count. */
+    default Set<Integer> replicaNodes() {
+        return sickNodes().withFollowers(liveNodes());
+    }
 
     /** How many replicas are missing in the cluster; at most a second old. */
     ReplicaCounts replicaCounts();

@@ -62,7 +62,7 @@ public final class TopicCensus {
 
     /** Returns the sums for the node's current view. */
     public Counts count(NodeStatus status) {
-        return count(status::view, status::liveNodes);
+        return count(status::view, status::replicaNodes);
     }
 
     /** The same; the view is read under the lock, so that the views never go back. */

@@ -224,15 +224,7 @@ public final class TopicAdmin {
         if (refusal.isPresent()) {
             return CompletableFuture.failedStage(refusal.get());
         }
-        IntFunction<List<Placement>> spread =
-                leader ->
-                        ReplicaPlacement.spread(
-                                metadata.view(),
-                                replicas,
-                                leader,
-                                added,
-                                changes.liveNodes(),
-                                existing);
+        IntFunction<List<Placement>> spread = leader -> spread(replicas, leader, added, existing);
         CompletionStage<Outcome> proposed =
                 assigned.isEmpty()
                         ? changes.proposeWithLeader(
@@ -271,5 +263,13 @@ public final class TopicAdmin {
 
     static <T> CompletionStage<T> badRequest(IllegalArgumentException invalid) {
         return Refusals.failed(ErrorCode.BAD_REQUEST, String.valueOf(invalid.getMessage()));
+    }
+
+    private List<Placement> spread(
+            int replicas, int leader, int count, List<TopicMetadata> existing) {
+        List<Placement> placed =
+                ReplicaPlacement.spread(
+                        metadata.view(), replicas, leader, count, changes.liveNodes(), existing);
+        return placed.stream().map(one -> changes.filledUp(one, replicas)).toList();
     }
 }

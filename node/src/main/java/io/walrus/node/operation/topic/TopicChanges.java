@@ -27,6 +27,7 @@ import io.walrus.node.task.Limits.Usages;
 import io.walrus.node.task.Retry;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Shares;
+import io.walrus.node.task.SickNodes;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
@@ -58,6 +59,7 @@ public final class TopicChanges {
 
     private final MetadataService metadata;
     private final Supplier<Set<Integer>> liveNodes;
+    private final SickNodes sickNodes;
     private final int topicsMax;
     private final Retry rolloverCheck;
     private final ChangeWarnings warnings;
@@ -78,6 +80,7 @@ public final class TopicChanges {
     public TopicChanges(
             MetadataService metadata,
             Supplier<Set<Integer>> liveNodes,
+            SickNodes sickNodes,
             int topicsMax,
             Scheduler scheduler,
             ChangeWarnings warnings) {
@@ -86,6 +89,7 @@ public final class TopicChanges {
         this.topicsMax = topicsMax;
         this.metadata = metadata;
         this.liveNodes = liveNodes;
+        this.sickNodes = sickNodes;
     }
 
     public Set<Integer> liveNodes() {
@@ -194,7 +198,14 @@ public final class TopicChanges {
         Placement placement =
                 ReplicaPlacement.first(
                         view, view.inheritedReplicas(topic), leader, liveNodes.get());
-        return new MetadataCommand.CreateTopic(topic, placement);
+        return new MetadataCommand.CreateTopic(
+                topic, filledUp(placement, view.inheritedReplicas(topic)));
+    }
+
+    /** Adds slow nodes as followers if too few others are live; 0 asks for the default number. */
+    Placement filledUp(Placement placed, int replicas) {
+        return ReplicaPlacement.filledUp(
+                placed, metadata.view().replicasOf(replicas), sickNodes.followers());
     }
 
     /**

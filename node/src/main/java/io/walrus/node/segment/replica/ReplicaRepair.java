@@ -427,7 +427,7 @@ final class ReplicaRepair {
                         .toList();
         if (others.isEmpty()) {
             // A slow replica is better than none.
-            return store.sickNodes().own().isPresent();
+            return store.sickNodes().isFollower(self.nodeId());
         }
         List<Integer> best = ReplicaPlacement.best(view, there, others);
         // Earlier releases must come to the same choice, and take their turn by the number alone.

@@ -198,15 +198,6 @@ public final class NodeSurvey {
         return others.getOrDefault(node, Host.UNKNOWN).typicalSyncMillis();
     }
 
-    /** Returns the members that are drained only because their disks are slow, in order. */
-    public List<Integer> slowNodes() {
-        return metadata.view().draining().stream().filter(this::isSlow).toList();
-    }
-
-    private boolean isSlow(int node) {
-        return store.sickNodes().of(node).isPresent();
-    }
-
     Set<Integer> fullDisks() {
         SortedMap<Integer, WriteFault> faults = writeFaults();
         faults.values().removeIf(fault -> fault != WriteFault.DISK_FULL);
@@ -228,7 +219,7 @@ public final class NodeSurvey {
         return store.disk().check();
     }
 
-    /** Runs while a member has never answered, cannot write, or has a slow disk. */
+    /** Runs while a member has never answered or cannot write, and while this node is sick. */
     public Ticker ticker() {
         return ticker;
     }
@@ -241,12 +232,13 @@ public final class NodeSurvey {
                 node -> view.isDraining(node) && !drainingAtLastTick.contains(node);
         // A node that is slow or cannot write needs to know who can take over.
         boolean needsSuccessors =
-                faulty.contains(self) || isSlow(self) || store.syncTimes().isSlow();
+                faulty.contains(self)
+                        || sickNodes().own().isPresent()
+                        || store.syncTimes().isSlow();
         Predicate<Integer> isDue =
                 node ->
                         (node != self && !answered.contains(node))
                                 || faulty.contains(node)
-                                || isSlow(node)
                                 || needsSuccessors;
         askOthers(isDue.or(isNewlyDraining));
         drainingAtLastTick = view.draining();
@@ -286,7 +278,7 @@ public final class NodeSurvey {
                 continue;
             }
             if (!liveNodes.get().contains(id) && !metadata.view().isDraining(id)) {
-                forget(id);
+                others.remove(id);
             } else if (asking.add(id)) {
                 long sentMillis = clock.monotonicMillis();
                 Stages.onSuccess(
@@ -303,7 +295,7 @@ public final class NodeSurvey {
     private void record(int node, long sentMillis, Optional<String> json) {
         long roundTripMillis = clock.monotonicMillis() - sentMillis;
         if (json.isEmpty() || roundTripMillis > ClusterClock.TOLERANCE_MILLIS) {
-            forget(node);
+            others.remove(node);
             return;
         }
         Host host = ReportJson.read(JsonText.parseObject(json.get()), Host.class);
@@ -324,17 +316,12 @@ public final class NodeSurvey {
                             host.logicalBytes().or(host::storedBytes).orElseThrow()));
         }
         others.put(node, host);
-        store.sickNodes().set(node, host.sickness().flatMap(Sickness::labelled));
+
         damage.put(node, host.damagedGenerations());
-        if (faultOf(host).isPresent() || isSlow(node)) {
+        if (faultOf(host).isPresent()) {
             ticker.request();
         }
         answered.add(node);
-    }
-
-    private void forget(int node) {
-        others.remove(node);
-        store.sickNodes().set(node, Optional.empty());
     }
 
     private static Optional<WriteFault> faultOf(Host host) {

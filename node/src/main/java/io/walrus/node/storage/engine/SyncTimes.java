@@ -33,7 +33,7 @@ public final class SyncTimes {
     private static final long OUTDATED_NANOS = Duration.ofSeconds(4).toNanos();
 
     /** A disk that accepts this much is busy, and its load would slow any other node down too. */
-    private static final long BUSY_BYTES_PER_MILLI = 32 << 10;
+    public static final long BUSY_BYTES_PER_MILLI = 32 << 10;
 
     private final LongSupplier clockNanos;
     private final Supplier<CompletionStage<Duration>> log;
@@ -43,7 +43,9 @@ public final class SyncTimes {
     private long periodStartNanos;
     private long periodSyncNanos;
     private int periodSyncs;
+    private long slowMillis;
     private long lastSyncNanos;
+    private long lastUseNanos;
     private boolean isProbing;
 
     /**
@@ -54,6 +56,7 @@ public final class SyncTimes {
         this.log = log;
         this.periodStartNanos = clockNanos.getAsLong();
         this.lastSyncNanos = periodStartNanos;
+        this.lastUseNanos = periodStartNanos - 2 * OUTDATED_NANOS;
     }
 
     /** Returns the typical duration, or empty if the disk is idle or is slow only from its load. */
@@ -63,9 +66,21 @@ public final class SyncTimes {
                 : samplesMillis.stream().sorted().skip(samplesMillis.size() / 2).findFirst();
     }
 
+    /**
+     * Returns the sum of the latest slow samples. The disk has been slow for at least that long.
+     */
+    public synchronized Duration slowFor() {
+        return Duration.ofMillis(slowMillis);
+    }
+
     /** Whether the syncs are slow, regardless of those of other nodes. */
     public boolean isSlow() {
         return typicalMillis().orElse(0L) >= SLOW_MILLIS;
+    }
+
+    /** Whether real work has just met slow syncs. Probes alone must not cause more probes. */
+    public synchronized boolean isSlowInUse() {
+        return isSlow() && clockNanos.getAsLong() - lastUseNanos < 2 * OUTDATED_NANOS;
     }
 
     /** Adds a listener that runs after each sample while the syncs are slow. It must not block. */
@@ -90,7 +105,7 @@ public final class SyncTimes {
     /** A failure is left to {@link DiskWatch}, which finds its cause. */
     private void probed(@Nullable Duration took) {
         if (took != null) {
-            synced(took.toNanos());
+            measured(took.toNanos(), false);
         }
         synchronized (this) {
             isProbing = false;
@@ -102,17 +117,25 @@ public final class SyncTimes {
     }
 
     void synced(long nanos) {
-        if (add(nanos) && isSlow()) {
+        measured(nanos, true);
+    }
+
+    private void measured(long nanos, boolean isUse) {
+        if (add(nanos, isUse) && isSlow()) {
             listeners.forEach(Runnable::run);
         }
     }
 
     /** Returns whether this sync has ended a period. */
-    private synchronized boolean add(long nanos) {
+    private synchronized boolean add(long nanos, boolean isUse) {
         long now = clockNanos.getAsLong();
+        if (isUse) {
+            lastUseNanos = now;
+        }
         if (isOutdatedAt(now - nanos)) {
             samplesMillis.clear();
             periodSyncNanos = 0;
+            slowMillis = 0;
             periodSyncs = 0;
         }
         lastSyncNanos = now;
@@ -129,6 +152,7 @@ public final class SyncTimes {
         long meanMillis = TimeUnit.NANOSECONDS.toMillis(periodSyncNanos / periodSyncs);
         long periodMillis = TimeUnit.NANOSECONDS.toMillis(nowNanos - periodStartNanos);
         boolean isBusy = periodBytes.sumThenReset() / periodMillis >= BUSY_BYTES_PER_MILLI;
+        slowMillis = isBusy || meanMillis < SLOW_MILLIS ? 0 : slowMillis + meanMillis;
         if (isBusy && meanMillis >= SLOW_MILLIS) {
             samplesMillis.clear();
         } else {

@@ -8,6 +8,7 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.Shares;
+import io.walrus.node.task.SickNodes;
 import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -28,6 +29,7 @@ class TopicChangesTest {
             new TopicChanges(
                     metadata,
                     this::live,
+                    new SickNodes(),
                     1_000,
                     new SystemScheduler("test-timer"),
                     new ChangeWarnings(partition -> CompletableFuture.completedStage(0L)));

@@ -15,6 +15,7 @@ public final class PortNames {
     public static final String RETIRE = "walrus.retire";
     public static final String EXPEL = "walrus.expel";
     public static final String EXPEL_UNNEEDED = "walrus.expel-unneeded";
+    public static final String GOSSIP = "walrus.gossip";
     public static final String PROPOSE = "walrus.propose";
     public static final String HEARTBEAT = "walrus.heartbeat";
     public static final String EARLIER_LEADER = "walrus.earlier-leader";

@@ -1,0 +1,50 @@
+package io.walrus.node.peer.probe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.node.peer.probe.RoundTrips.Grade;
+import org.junit.jupiter.api.Test;
+
+/** Which round trips make a link count as slow or broken. */
+final class RoundTripsTest {
+
+    private final RoundTrips link = new RoundTrips();
+    private long nowMillis;
+
+    @Test
+    void distantNodeIsNotSlowUntilItsLinkGetsWorse() {
+        assertThat(probe(1, 900)).isEqualTo(Grade.GOOD);
+        assertThat(probe(100, 250)).isEqualTo(Grade.GOOD);
+        assertThat(probe(10, 700)).isEqualTo(Grade.SLOW);
+    }
+
+    @Test
+    void lossOfEveryTenthPacketCountsUntilItEnds() {
+        for (int loss = 0; loss < 8; loss++) {
+            probe(9, 1);
+            probe(1, 200);
+        }
+        assertThat(probe(1, 1)).isEqualTo(Grade.SLOW);
+        assertThat(probe(50, 1)).isEqualTo(Grade.GOOD);
+    }
+
+    @Test
+    void refusedProbesCountAsSilenceAndOneReplyEndsIt() {
+        for (; nowMillis < 4_000; nowMillis += 500) {
+            assertThat(link.grade(nowMillis)).isNotEqualTo(Grade.BROKEN);
+            link.begin(nowMillis);
+            link.ended(false, nowMillis);
+        }
+        assertThat(link.grade(nowMillis)).isEqualTo(Grade.BROKEN);
+        assertThat(probe(1, 1)).isEqualTo(Grade.DOUBTFUL);
+    }
+
+    private Grade probe(int count, long millis) {
+        for (int i = 0; i < count; i++) {
+            link.begin(nowMillis);
+            link.ended(true, nowMillis + millis);
+            nowMillis += millis + 50;
+        }
+        return link.grade(nowMillis);
+    }
+}
