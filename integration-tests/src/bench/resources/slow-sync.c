@@ -1,8 +1,10 @@
 /*
- * usage: slow-sync MICROSECONDS COMMAND...
+ * usage: slow-sync FILE COMMAND...
  *
- * Runs the command, and makes each of its syncs take that much longer. Concurrent syncs wait side by side, as they do
+ * Runs the command, and makes each of its syncs take longer. Concurrent syncs wait side by side, as they do
  * on a network disk. A sync is fsync, fdatasync, msync, or a positional write to a file with O_DSYNC or O_SYNC.
+ *
+ * The file holds a struct control, through which the caller can change the delay at any time.
  *
  * It uses seccomp because Go programs bypass the C library, and needs Linux 5.19. It does not see io_uring or a plain
  * write(), since intercepting that would slow down every socket.
@@ -19,6 +21,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -28,6 +31,11 @@
 #define SECOND_NANOS 1000000000LL
 #define INTERCEPT(call) \
     BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 1), BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_USER_NOTIF)
+
+struct control {
+    long long delay_nanos;
+    long long delayed_syncs;
+};
 
 static long long now_nanos(void) {
     struct timespec now;
@@ -56,7 +64,7 @@ static void resume(int listener, __u64 id) {
     ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND, &reply);
 }
 
-static void delay_syncs(int listener, long long delay_nanos) {
+static void delay_syncs(int listener, volatile struct control *control) {
     __u64 ids[WAITING_MAX];
     long long due_nanos[WAITING_MAX];
     for (size_t first = 0, end = 0;;) {
@@ -71,7 +79,9 @@ static void delay_syncs(int listener, long long delay_nanos) {
         if (ppoll(&calls, 1, &timeout, NULL) < 1 || ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &call) != 0) {
             continue;
         }
-        if (is_sync(&call)) {
+        long long delay_nanos = control->delay_nanos;
+        if (delay_nanos > 0 && is_sync(&call)) {
+            control->delayed_syncs++;
             ids[end % WAITING_MAX] = call.id;
             due_nanos[end++ % WAITING_MAX] = now_nanos() + delay_nanos;
         } else {
@@ -81,8 +91,13 @@ static void delay_syncs(int listener, long long delay_nanos) {
 }
 
 int main(int count, char **arguments) {
-    if (count < 3 || atoll(arguments[1]) <= 0) {
-        errx(2, "usage: slow-sync MICROSECONDS COMMAND...");
+    if (count < 3) {
+        errx(2, "usage: slow-sync FILE COMMAND...");
+    }
+    int file = open(arguments[1], O_RDWR | O_CLOEXEC);
+    struct control *control = mmap(NULL, sizeof *control, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+    if (control == MAP_FAILED) {
+        err(1, "cannot map %s", arguments[1]);
     }
     struct sock_filter filter[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
@@ -108,7 +123,7 @@ int main(int count, char **arguments) {
         prctl(PR_SET_PDEATHSIG, SIGKILL);
         prctl(PR_SET_TIMERSLACK, 1);
         if (getppid() == command) {
-            delay_syncs(listener, atoll(arguments[1]) * 1000);
+            delay_syncs(listener, control);
         }
         return 0;
     }

@@ -1,30 +1,21 @@
 package io.walrus.bench.machine;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A network namespace whose loopback interface carries 1 Gbit/s in total. The harness starts itself
- * again inside it, so the machine's own interfaces are never changed, and nothing is left behind.
- */
+/** A {@link NetworkNamespace} whose loopback interface carries 1 Gbit/s in total. */
 public final class LimitedLink {
     public static final long BYTES_PER_SECOND = 125_000_000;
 
     private static final String INSIDE = "walrus.bench.limitedLink";
     private static final String SETUP =
             """
-            PATH=$PATH:/usr/sbin:/sbin
-            ip link set lo up
             tc qdisc add dev lo root handle 1: htb default 1
             tc class add dev lo parent 1: classid 1:1 htb rate %dbps \
             burst 512k cburst 512k quantum 65536
-            exec "$@"
             """
                     .formatted(BYTES_PER_SECOND);
 
@@ -45,22 +36,7 @@ public final class LimitedLink {
     /** Runs a main class in a new namespace, and returns its exit code, or 1 if it cannot. */
     public static int run(Class<?> main, List<String> arguments, PrintStream progress)
             throws IOException, InterruptedException {
-        try {
-            Process probe = inNamespace(List.of("true")).redirectErrorStream(true).start();
-            String output = new String(probe.getInputStream().readAllBytes(), UTF_8);
-            if (probe.waitFor() != 0) {
-                throw new IOException(output.strip());
-            }
-        } catch (IOException refused) {
-            progress.println(
-                    "Cannot create a network namespace with a limited link: "
-                            + refused.getMessage()
-                            + "\nThis suite needs Linux, unshare, ip and tc. Run it as root; in a"
-                            + " container, it also needs CAP_SYS_ADMIN and CAP_NET_ADMIN.");
-            return 1;
-        }
-        List<String> java = Machine.javaCommand(INSIDE + "=true", main, arguments);
-        return inNamespace(java).inheritIO().start().waitFor();
+        return NetworkNamespace.run(SETUP, INSIDE, main, arguments, progress);
     }
 
     /** Returns the bytes that the link has carried so far, including the packets' headers. */
@@ -84,11 +60,5 @@ public final class LimitedLink {
             }
         }
         throw new IOException("the servers keep using the link although no client is running");
-    }
-
-    private static ProcessBuilder inNamespace(List<String> command) {
-        List<String> all = new ArrayList<>(List.of("unshare", "--net", "sh", "-ec", SETUP, "sh"));
-        all.addAll(command);
-        return new ProcessBuilder(all);
     }
 }

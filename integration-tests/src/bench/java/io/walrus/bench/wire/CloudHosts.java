@@ -1,16 +1,12 @@
 package io.walrus.bench.wire;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
-
+import io.walrus.bench.machine.SlowDisk;
 import io.walrus.it.cluster.TcpProxy;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -25,24 +21,14 @@ import java.util.concurrent.TimeUnit;
  */
 final class CloudHosts implements Hosts, Closeable {
     private static final int ONE_WAY_MICROS = 500;
-    private static final int SYNC_MICROS = 2_000;
+    private static final Duration SYNC_DELAY = Duration.ofMillis(2);
 
-    private final Path slowSync;
+    private final SlowDisk disk;
     private final Map<Integer, TcpProxy> proxies = new HashMap<>();
 
     CloudHosts(Path dir) throws IOException, InterruptedException {
-        slowSync = dir.resolve("slow-sync").toAbsolutePath();
-        Path source = dir.resolve("slow-sync.c");
-        try (InputStream in = requireNonNull(getClass().getResourceAsStream("/slow-sync.c"))) {
-            Files.write(source, in.readAllBytes());
-            run(List.of("cc", "-O2", "-o", slowSync.toString(), source.toString()));
-            run(command(List.of("true")));
-        } catch (IOException failed) {
-            throw new IOException(
-                    "delaying syncs needs a C compiler and Linux 5.19 or newer: "
-                            + failed.getMessage(),
-                    failed);
-        }
+        disk = new SlowDisk(dir.resolve("slow-disk"));
+        disk.delaySyncs(SYNC_DELAY);
     }
 
     @Override
@@ -57,23 +43,13 @@ final class CloudHosts implements Hosts, Closeable {
 
     @Override
     public List<String> command(List<String> server) {
-        var command = new ArrayList<>(List.of(slowSync.toString(), Integer.toString(SYNC_MICROS)));
-        command.addAll(server);
-        return command;
+        return disk.command(server);
     }
 
     @Override
     public void close() throws IOException {
         for (TcpProxy proxy : proxies.values()) {
             proxy.close();
-        }
-    }
-
-    private static void run(List<String> command) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-        if (process.waitFor() != 0) {
-            throw new IOException(output.strip());
         }
     }
 
