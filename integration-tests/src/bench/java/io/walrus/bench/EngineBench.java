@@ -8,6 +8,7 @@ import io.walrus.bench.kafka.KafkaBench;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
 import io.walrus.bench.servers.ServersBench;
+import io.walrus.bench.sick.SickBench;
 import io.walrus.bench.teams.TeamsBench;
 import io.walrus.bench.tiering.TieringBench;
 import io.walrus.bench.topics.TopicsBench;
@@ -77,6 +78,9 @@ public final class EngineBench {
         }
         if (args.length > 0 && args[0].equals("tiering")) {
             System.exit(TieringBench.run(args, System.out, System.err));
+        }
+        if (args.length > 0 && args[0].equals("sick")) {
+            System.exit(SickBench.run(args, System.out, System.err));
         }
         BenchOptions options;
         try {

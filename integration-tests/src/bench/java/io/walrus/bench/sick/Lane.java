@@ -1,0 +1,76 @@
+package io.walrus.bench.sick;
+
+import static io.walrus.bench.sick.FaultyHosts.NODES;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/** Runs one product's trials one after another, and starts a cluster whenever one is needed. */
+final class Lane implements Closeable {
+    enum Product {
+        WALRUS,
+        KAFKA,
+        NATS
+    }
+
+    private record Running(Cluster cluster, FaultyHosts hosts) {}
+
+    final Product product;
+    private final Path dir;
+    private final Path launcher;
+    private @Nullable Running running;
+
+    Lane(Product product, Path dir, Path launcher) {
+        this.product = product;
+        this.dir = dir;
+        this.launcher = launcher;
+    }
+
+    void prepare(Trial trial) throws Exception {
+        if (running == null) {
+            var hosts = new FaultyHosts(dir, trial.logs);
+            Cluster cluster =
+                    switch (product) {
+                        case WALRUS -> new WalrusNodes(hosts, launcher);
+                        case KAFKA -> new KafkaNodes(hosts);
+                        case NATS -> new NatsNodes(hosts);
+                    };
+            running = new Running(cluster, hosts);
+            for (int node : NODES) {
+                hosts.launch(node, cluster.server(node));
+            }
+        }
+        running.cluster().startLoads(trial);
+    }
+
+    void hold(Trial trial) throws Exception {
+        if (running != null && !trial.hasFailed()) {
+            trial.hold(running.cluster(), running.hosts());
+            running.cluster().checkAfterFault(trial);
+        }
+    }
+
+    void finish(Trial trial) throws Exception {
+        try {
+            trial.close();
+        } finally {
+            if (trial.hasFailed() || !isReusable()) {
+                close();
+            }
+        }
+    }
+
+    private boolean isReusable() {
+        return product == Product.KAFKA && running != null && running.hosts().areAllRunning();
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (running != null) {
+            running.hosts().close();
+            running = null;
+        }
+    }
+}

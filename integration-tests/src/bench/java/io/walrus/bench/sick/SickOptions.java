@@ -1,0 +1,129 @@
+package io.walrus.bench.sick;
+
+import static java.util.stream.Collectors.joining;
+
+import io.walrus.bench.Build;
+import io.walrus.testing.ManualPage;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The command line of the {@code sick} suite. The fields do not change after parsing. */
+final class SickOptions {
+    static final String USAGE =
+            """
+            usage: sick [options]   the seconds until normal service while one of three nodes is faulty
+              --faults a,b    all, or some of these (the first six):
+                              %s
+              --at a,b        the sick node's role in the metadata quorum (leader,follower)
+              --servers a,b   the products (walrus,kafka,nats)
+              --rounds N      trials of each fault (3)
+              --clusters N    how many clusters of each product run side by side (2)
+              --bound MS      the highest latency that counts as normal (400)
+              --limit S       how long to wait for normal service (30)
+              --check         exit with 1 if Walrus needs more than 15 seconds
+              --jar FILE      the nodes' walrus.jar; the client is always that of this build
+              --page FILE     also write the table into this page of the manual
+              --dir DIR       where the servers store their data (target/bench-data)
+              --results DIR   where the logs and each entry's latencies go (target/bench-results/sick)
+            """
+                    .formatted(labels(Fault.values()));
+
+    List<Fault> faults = Fault.PUBLISHED;
+    List<Trial.Role> roles = List.of(Trial.Role.values());
+    List<Lane.Product> products = List.of(Lane.Product.values());
+    int rounds = 3;
+    int clusters = 2;
+    Duration bound = Duration.ofMillis(400);
+    Duration limit = Duration.ofSeconds(30);
+    boolean check;
+    Path jar = Build.current().jar();
+    Optional<ManualPage> page = Optional.empty();
+    Path dir = Path.of("target", "bench-data");
+    Path results = Path.of("target", "bench-results", "sick");
+
+    SickOptions(List<String> arguments) {
+        for (Iterator<String> rest = arguments.iterator(); rest.hasNext(); ) {
+            String name = rest.next();
+            if (name.equals("--check")) {
+                check = true;
+            } else if (rest.hasNext()) {
+                set(name, rest.next());
+            } else {
+                throw new IllegalArgumentException("unknown option or missing value: " + name);
+            }
+        }
+    }
+
+    private void set(String name, String value) {
+        switch (name) {
+            case "--faults" -> faults = choose(name, value, Fault.values());
+            case "--at" -> roles = choose(name, value, Trial.Role.values());
+            case "--servers" -> products = choose(name, value, Lane.Product.values());
+            case "--rounds" -> rounds = positive(name, value);
+            case "--clusters" -> clusters = positive(name, value);
+            case "--bound" -> bound = Duration.ofMillis(positive(name, value));
+            case "--limit" -> limit = Duration.ofSeconds(positive(name, value));
+            case "--jar" -> jar = file(name, value);
+            case "--page" -> page = Optional.of(new ManualPage(file(name, value)));
+            case "--dir" -> dir = Path.of(value);
+            case "--results" -> results = Path.of(value);
+            default -> throw new IllegalArgumentException("unknown option: " + name);
+        }
+    }
+
+    List<Trial.Plan> plans() {
+        List<Trial.Plan> plans = new ArrayList<>();
+        for (int round = 1; round <= rounds; round++) {
+            for (Fault fault : faults) {
+                for (Trial.Role role : roles) {
+                    plans.add(new Trial.Plan(fault, role, round));
+                }
+            }
+        }
+        return plans;
+    }
+
+    static String label(Enum<?> choice) {
+        return choice.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    private static String labels(Enum<?>[] choices) {
+        return Stream.of(choices).map(SickOptions::label).collect(joining(","));
+    }
+
+    private static <E extends Enum<E>> List<E> choose(String name, String value, E[] choices) {
+        Set<String> labels =
+                Set.copyOf(List.of((value.equals("all") ? labels(choices) : value).split(",", -1)));
+        List<E> chosen =
+                Stream.of(choices).filter(choice -> labels.contains(label(choice))).toList();
+        if (chosen.size() != labels.size()) {
+            throw new IllegalArgumentException(
+                    name + " must name some of " + labels(choices) + ", got '" + value + "'");
+        }
+        return chosen;
+    }
+
+    private static int positive(String name, String value) {
+        if (!value.matches("[1-9]\\d{0,5}")) {
+            throw new IllegalArgumentException(
+                    name + " must be from 1 to 999999, got '" + value + "'");
+        }
+        return Integer.parseInt(value);
+    }
+
+    private static Path file(String name, String value) {
+        if (!Files.isRegularFile(Path.of(value))) {
+            throw new IllegalArgumentException(
+                    name + " must name an existing file, got '" + value + "'");
+        }
+        return Path.of(value);
+    }
+}
