@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Netty channel behind a socket. Going through Vert.x would copy each request and each reply
@@ -73,6 +74,10 @@ public final class NettyChannel implements ClientSocket {
 
     /** Lets reads grow to this size while they fill their buffer. Call it before the first read. */
     void allowReadsOf(int bytesMax) {
+        if (usesTls) {
+            netty.pipeline().addBefore(netty.name(), "joiner", new TlsReads(bytesMax));
+            return;
+        }
         netty.channel()
                 .config()
                 .setRecvByteBufAllocator(
@@ -167,6 +172,56 @@ public final class NettyChannel implements ClientSocket {
     @Override
     public void closeAfter(long millis) {
         netty.executor().schedule(this::close, millis, TimeUnit.MILLISECONDS);
+    }
+
+    /**
+     * Joins the records that arrive together. A larger buffer would not help, because the handshake
+     * has fixed its size, and Netty passes on each record of 16 KiB separately.
+     */
+    private static final class TlsReads extends ChannelInboundHandlerAdapter {
+        /** Even a tiny record may keep a large buffer. */
+        private static final int RECORDS_MAX = 32;
+
+        private final int bytesMax;
+        private @Nullable CompositeByteBuf joined;
+
+        TlsReads(int bytesMax) {
+            this.bytesMax = bytesMax;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object read) {
+            var record = (ByteBuf) read;
+            if (joined != null && joined.readableBytes() + record.readableBytes() > bytesMax) {
+                passOn(context);
+            }
+            if (joined == null) {
+                joined = context.alloc().compositeBuffer(RECORDS_MAX);
+            }
+            if (joined.addComponent(true, record).numComponents() == RECORDS_MAX) {
+                passOn(context);
+            }
+        }
+
+        @Override
+        public void channelReadComplete(ChannelHandlerContext context) {
+            passOn(context);
+            context.fireChannelReadComplete();
+        }
+
+        @Override
+        public void channelInactive(ChannelHandlerContext context) {
+            passOn(context);
+            context.fireChannelInactive();
+        }
+
+        private void passOn(ChannelHandlerContext context) {
+            ByteBuf all = joined;
+            joined = null;
+            if (all != null) {
+                context.fireChannelRead(all);
+            }
+        }
     }
 
     /** TLS splits a write into records of 16 KiB, and Netty reports the progress of only one. */

@@ -16,8 +16,11 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,19 +44,9 @@ final class NettyChannelTest {
     @Test
     void progressCountsEveryTlsRecordThatWasSentAndNoOthers(@TempDir Path dir) throws Exception {
         var pem = new PemFiles(dir);
-        pem.selfSigned("node");
-        var keys =
-                new PemKeyCertOptions()
-                        .setCertPath(pem.crt("node").toString())
-                        .setKeyPath(pem.key("node").toString());
-        var options =
-                new NetServerOptions()
-                        .setSsl(true)
-                        .setKeyCertOptions(keys)
-                        .setSendBufferSize(BUFFER_BYTES);
         Promise<NettyChannel> accepted = Promise.promise();
         NetServer server =
-                vertx.createNetServer(options)
+                vertx.createNetServer(withTls(pem))
                         .connectHandler(socket -> accepted.complete(new NettyChannel(socket)));
 
         try (Socket reader = connect(await(server.listen(0, "127.0.0.1")), pem.crt("node"))) {
@@ -66,6 +59,51 @@ final class NettyChannelTest {
             channel.runAfterReads(() -> progress.complete(channel.bytesSentOfCurrentWrite()));
             assertThat(await(progress.future())).isBetween((long) READ_BYTES, REPLY_BYTES / 2L);
         }
+    }
+
+    @Test
+    void tlsRecordsThatArriveTogetherBecomeOneReadUpToTheLimit(@TempDir Path dir) throws Exception {
+        var pem = new PemFiles(dir);
+        var written = new CompletableFuture<Void>();
+        var ready = new CompletableFuture<Void>();
+        List<Integer> reads = new CopyOnWriteArrayList<>();
+        NetServer server = vertx.createNetServer(withTls(pem));
+        server.connectHandler(
+                socket -> {
+                    var channel = new NettyChannel(socket);
+                    channel.allowReadsOf(250);
+                    socket.handler(read -> reads.add(read.length()));
+                    // The event loop reads nothing until all records have been written.
+                    channel.runAfterReads(
+                            () -> {
+                                ready.complete(null);
+                                written.join();
+                            });
+                });
+
+        try (Socket writer = connect(await(server.listen(0, "127.0.0.1")), pem.crt("node"))) {
+            writer.setTcpNoDelay(true);
+            ready.join();
+            for (int i = 0; i < 3; i++) {
+                writer.getOutputStream().write(new byte[100]);
+            }
+            written.complete(null);
+
+            Awaitility.await().until(() -> reads.size() >= 2);
+            assertThat(reads).containsExactly(200, 100);
+        }
+    }
+
+    private static NetServerOptions withTls(PemFiles pem) throws Exception {
+        pem.selfSigned("node");
+        var keys =
+                new PemKeyCertOptions()
+                        .setCertPath(pem.crt("node").toString())
+                        .setKeyPath(pem.key("node").toString());
+        return new NetServerOptions()
+                .setSsl(true)
+                .setKeyCertOptions(keys)
+                .setSendBufferSize(BUFFER_BYTES);
     }
 
     private Socket connect(NetServer server, Path certificate) throws Exception {
