@@ -13,6 +13,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.observe.report.NodeReports;
+import io.walrus.node.observe.status.NodeFacts;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.protocol.Command;
@@ -196,6 +197,7 @@ final class CommandLineBridge implements AutoCloseable {
                                             (TopicMetadata) arguments[0],
                                             (SegmentMetadata) arguments[1]);
                             case "leaseNanosLeft" -> 1L;
+                            case "facts" -> new NodeFacts(node.id(), "0", "", "", "each", 0);
                             case "liveNodes" -> live;
                             case "replicaCounts" -> node.health().replicaCounts();
                             case "lagging", "copying", "stalls" -> List.of();

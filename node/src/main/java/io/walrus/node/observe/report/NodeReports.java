@@ -1,6 +1,8 @@
 package io.walrus.node.observe.report;
 
 import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.walrus.internal.NodeGreeting;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
@@ -18,10 +20,12 @@ import io.walrus.report.MetricsReport.LogIndex;
 import io.walrus.report.ReportJson;
 import io.walrus.report.ServerReport;
 import io.walrus.text.JsonText;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -127,7 +131,8 @@ public final class NodeReports {
                         Optional.of(status.rebalancing()),
                         replicas.warnings(),
                         replicas.usage());
-        return translate(JsonText.encode(ReportJson.write(metrics)));
+        JsonObject json = ReportJson.write(metrics).put(NodeGreeting.FINGERPRINT, fingerprint());
+        return translate(JsonText.encode(json));
     }
 
     /**
@@ -195,7 +200,7 @@ public final class NodeReports {
                 new ServerReport(
                         "walrus",
                         server.version(),
-                        status.raft().nodeId(),
+                        status.facts().nodeId(),
                         isPeer ? Optional.of(server.storeId()) : Optional.empty(),
                         server.frameBytesMax(),
                         server.frameMarginBytes(),
@@ -205,8 +210,15 @@ public final class NodeReports {
                         server.verbs(),
                         List.of("FOR"),
                         logins);
-        // A client with several addresses leaves a node that has had no lease for some time.
         long expiredMillis = Math.max(0, -TimeUnit.NANOSECONDS.toMillis(status.leaseNanosLeft()));
-        return JsonText.encode(ReportJson.write(hello).put("lease_expired_millis", expiredMillis));
+        boolean isSick = status.sickNodes().isAvoided(hello.node());
+        var greeting = new NodeGreeting(fingerprint(), expiredMillis, isSick);
+        return JsonText.encode(greeting.addTo(ReportJson.write(hello)));
+    }
+
+    /** HELLO needs no login, so it must not reveal the id, from which nodes derive their token. */
+    private String fingerprint() {
+        byte[] name = ("fingerprint:" + status.view().clusterId()).getBytes(StandardCharsets.UTF_8);
+        return Long.toHexString(UUID.nameUUIDFromBytes(name).getLeastSignificantBits());
     }
 }

@@ -12,6 +12,7 @@ import io.walrus.node.observe.status.ReplicaCounts;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.task.MemoryPlan;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.node.task.SickNodes;
 import io.walrus.node.task.Stalls;
 import io.walrus.report.GroupReport;
 import io.walrus.report.RebalanceReport;
@@ -47,6 +48,13 @@ public final class FakeNodeStatus implements NodeStatus {
     public RebalanceReport rebalancing = RebalanceReport.IDLE;
 
     Verdict verdict = new Verdict(1, List.of(), List.of(), UpgradeStatus.UNKNOWN, List.of());
+
+    private final SickNodes sickNodes = new SickNodes();
+
+    @Override
+    public SickNodes sickNodes() {
+        return sickNodes;
+    }
 
     @Override
     public CompletionStage<Optional<String>> catchUp() {

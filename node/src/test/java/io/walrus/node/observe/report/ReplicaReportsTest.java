@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.vertx.core.json.JsonObject;
+import io.walrus.internal.NodeGreeting;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
@@ -17,8 +19,10 @@ import io.walrus.node.observe.status.ReaderLags;
 import io.walrus.node.observe.status.ReplicaCounts;
 import io.walrus.node.storage.copy.SegmentCopy;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Sickness;
 import io.walrus.node.task.Stalls;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -48,6 +52,18 @@ class ReplicaReportsTest {
                     () -> 0);
     private final NodeReports reports =
             new NodeReports(new NodeReports.Server("0", "store", 1, 0, 0, List.of()), status);
+
+    @Test
+    void helloReportsBadLinksAndIdentifiesTheCluster() {
+        String hello = reports.hello(false, List.of(), false);
+        assertThat(hello).contains("\"sick\":false");
+        assertThat(NodeGreeting.in(new JsonObject(hello)).fingerprint())
+                .isNotEmpty()
+                .isEqualTo(new JsonObject(reports.metrics()).getString("cluster_fingerprint"));
+
+        status.sickNodes().setOwn(status.raft().nodeId(), Optional.of(Sickness.LINK_BROKEN));
+        assertThat(reports.hello(false, List.of(), false)).contains("\"sick\":true");
+    }
 
     @Test
     void helloReportsHowLongAgoTheLeaseExpired() {
