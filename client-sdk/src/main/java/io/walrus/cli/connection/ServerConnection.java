@@ -12,6 +12,7 @@ import io.walrus.client.ClientMetrics;
 import io.walrus.client.RetryPolicy;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
+import io.walrus.internal.NodeGreeting;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
@@ -76,14 +77,13 @@ public final class ServerConnection implements AutoCloseable {
         WalrusClient node = WalrusClient.create(vertx, brief);
         return await(
                 node.send(new Command.Hello())
-                        .map(ServerConnection::hasLostLease)
+                        .map(ServerConnection::cannotServe)
                         .otherwise(true)
                         .andThen(answered -> node.close()));
     }
 
-    private static boolean hasLostLease(Reply hello) {
-        return hello instanceof Reply.Json text
-                && json(text).getLong("lease_expired_millis", 0L) > 0;
+    private static boolean cannotServe(Reply hello) {
+        return hello instanceof Reply.Json text && NodeGreeting.in(json(text)).shouldBeSkipped();
     }
 
     /** A Vert.x that starts fast: some event loops, and as little else as possible. */

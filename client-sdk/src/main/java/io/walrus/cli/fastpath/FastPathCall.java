@@ -34,6 +34,7 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.OptionalInt;
 import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
 
 /**
  * One plain request over one plain socket, for a JVM that ends right after it: loading the parser
@@ -127,19 +128,53 @@ public final class FastPathCall {
         }
     }
 
-    /** Returns null if no address accepts a connection. */
+    /**
+     * Returns null if no address accepts a connection. If the name stands for several nodes, one
+     * must also say that it serves, because a request that has been sent cannot go elsewhere.
+     */
     static Socket connectToAny(InetAddress[] addresses, int port) {
+        // One host, such as localhost, may have both an IPv4 and an IPv6 address.
+        boolean isShared =
+                addresses.length > 2
+                        || (addresses.length == 2
+                                && addresses[0].getClass() == addresses[1].getClass());
         for (InetAddress address : addresses) {
             var socket = new Socket();
             try {
                 socket.connect(new InetSocketAddress(address, port), CONNECT_MILLIS);
                 socket.setTcpNoDelay(true);
-                return socket;
+                if (!isShared || serves(helloOn(socket))) {
+                    return socket;
+                }
+                socket.close();
             } catch (IOException notThere) {
                 // If the others fail too, the whole command line reports the reason.
             }
         }
         return null;
+    }
+
+    /** Reads a {@code NodeGreeting} without loading the JSON parser. */
+    private static boolean serves(String hello) {
+        return !hello.isEmpty()
+                && !Pattern.compile("\"sick\":true|\"lease_expired_millis\":[1-9]")
+                        .matcher(hello)
+                        .find();
+    }
+
+    /** Returns an empty string if the node does not answer promptly. */
+    private static String helloOn(Socket socket) {
+        try {
+            socket.getOutputStream().write("\5\0\0\0HELLO".getBytes(US_ASCII));
+            long deadlineNanos = System.nanoTime() + CONNECT_MILLIS * NANOS_PER_MILLI;
+            byte[] head = read(socket, LENGTH_BYTES, deadlineNanos, System::nanoTime);
+            int length = ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN).getInt();
+            return 0 < length && length <= FrameParser.REPLY_HEAD_BYTES_MAX
+                    ? new String(read(socket, length, deadlineNanos, System::nanoTime), US_ASCII)
+                    : "";
+        } catch (IOException unanswered) {
+            return "";
+        }
     }
 
     /** The number of partitions, if the reply refuses a request because it names none of them. */
@@ -152,21 +187,10 @@ public final class FastPathCall {
     }
 
     /** Asks on a second connection whether a quota is delaying the reply. */
-    private boolean isThrottled() {
-        try (Socket second = connected()) {
-            if (second == null) {
-                return false;
-            }
-            second.getOutputStream().write("\5\0\0\0HELLO".getBytes(US_ASCII));
-            long deadlineNanos = nanoClock.getAsLong() + CONNECT_MILLIS * NANOS_PER_MILLI;
-            int length =
-                    ByteBuffer.wrap(read(second, LENGTH_BYTES, deadlineNanos))
-                            .order(ByteOrder.LITTLE_ENDIAN)
-                            .getInt();
-            return 0 < length
-                    && length <= FrameParser.REPLY_HEAD_BYTES_MAX
-                    && new String(read(second, length, deadlineNanos), US_ASCII)
-                            .contains("\"throttled\":true");
+    private boolean isThrottled(Socket first) {
+        try (Socket second =
+                connectToAny(new InetAddress[] {first.getInetAddress()}, first.getPort())) {
+            return second != null && helloOn(second).contains("\"throttled\":true");
         } catch (IOException unanswered) {
             return false;
         }
@@ -179,11 +203,11 @@ public final class FastPathCall {
             byte[] first = null;
             for (int waits = 1; first == null; waits++) {
                 try {
-                    first = read(socket, 1, deadlineNanos);
+                    first = read(socket, 1, deadlineNanos, nanoClock);
                 } catch (SocketTimeoutException silent) {
                     if (sent.verb() == Verb.STATE
                             || waits == THROTTLED_WAITS_MAX
-                            || !isThrottled()) {
+                            || !isThrottled(socket)) {
                         throw silent;
                     }
                     deadlineNanos = nanoClock.getAsLong() + nanosMax;
@@ -192,14 +216,14 @@ public final class FastPathCall {
             byte[] head =
                     ByteBuffer.allocate(LENGTH_BYTES)
                             .put(first)
-                            .put(read(socket, LENGTH_BYTES - 1, deadlineNanos))
+                            .put(read(socket, LENGTH_BYTES - 1, deadlineNanos, nanoClock))
                             .array();
             long length =
                     ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN).getInt() & 0xffff_ffffL;
             if (length < 1 || REPLY_BYTES_MAX < length) {
                 throw lost(FrameRefused.insteadOfReply(length), null);
             }
-            return read(socket, (int) length, deadlineNanos);
+            return read(socket, (int) length, deadlineNanos, nanoClock);
         } catch (EOFException closed) {
             throw lost(
                     "the server closed the connection without replying; does it require TLS?",
@@ -215,7 +239,9 @@ public final class FastPathCall {
     }
 
     /** Allocates memory for what has come, not for what was announced. */
-    private byte[] read(Socket socket, int length, long deadlineNanos) throws IOException {
+    private static byte[] read(
+            Socket socket, int length, long deadlineNanos, LongSupplier nanoClock)
+            throws IOException {
         InputStream in = socket.getInputStream();
         var bytes = new ByteArrayOutputStream(Math.min(length, CHUNK_BYTES));
         byte[] chunk = new byte[Math.min(length, CHUNK_BYTES)];

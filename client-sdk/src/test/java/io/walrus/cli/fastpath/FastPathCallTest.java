@@ -3,7 +3,9 @@ package io.walrus.cli.fastpath;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
 import io.walrus.cli.CliAtServer;
 import io.walrus.cli.CliRun;
 import io.walrus.cli.CliStreams;
@@ -12,6 +14,7 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.fuzz.Corpus;
+import io.walrus.internal.NodeGreeting;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.ErrorCode;
@@ -25,12 +28,12 @@ import io.walrus.testing.Effort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,13 +45,30 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FastPathCallTest extends CliAtServer {
 
     @Test
-    void triesEveryAddressOfAName() throws IOException {
+    void triesEveryAddressOfANameAndSkipsANodeThatCannotServe() throws IOException {
         InetAddress[] all = {
             InetAddress.getByName("127.0.0.2"), InetAddress.getByName("127.0.0.1")
         };
-        try (var listening = new ServerSocket(0, 1, all[1]);
-                Socket socket = FastPathCall.connectToAny(all, listening.getLocalPort())) {
-            assertThat(socket.getInetAddress()).isEqualTo(all[1]);
+        var greetings =
+                new ConcurrentLinkedQueue<>(
+                        List.of(
+                                new NodeGreeting("c", 0, true),
+                                new NodeGreeting("c", 10, false),
+                                new NodeGreeting("c", 0, false)));
+        Vertx own = Vertx.vertx();
+        try (var node =
+                ScriptedServer.answering(
+                        own,
+                        hello ->
+                                new Reply.Json(
+                                        greetings.remove().addTo(new JsonObject()).encode()))) {
+            assertThat(FastPathCall.connectToAny(all, node.port())).isNull();
+            assertThat(FastPathCall.connectToAny(all, node.port())).isNull();
+            try (Socket socket = FastPathCall.connectToAny(all, node.port())) {
+                assertThat(socket.getInetAddress()).isEqualTo(all[1]);
+            }
+        } finally {
+            own.close().await();
         }
     }
 
