@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class ConnectionPool {
 
     /** Limits one client's share of a server's connections. */
-    private static final int CONNECTIONS_MAX = 1_000;
+    static final int CONNECTIONS_MAX = 1_000;
 
     /** This many idle connections are kept open, or as many as are in use. */
     static final int IDLE_MAX = 4;
@@ -50,6 +50,13 @@ final class ConnectionPool {
         return shared.get(key).poll(command);
     }
 
+    synchronized void closeShared(Object key) {
+        ConnectionRouter connection = shared.remove(key);
+        if (connection != null && all.remove(connection)) {
+            connection.closeNow();
+        }
+    }
+
     /** Lends a connection until the future completes; nothing may be in flight on it then. */
     Future<Reply> exchange(Function<ConnectionRouter, Future<Reply>> requests) {
         ConnectionRouter connection;
@@ -58,11 +65,7 @@ final class ConnectionPool {
                 return Future.failedFuture(WalrusClientException.closed());
             }
             if (idle.isEmpty() && all.size() >= CONNECTIONS_MAX) {
-                String message =
-                        "this client has reached its limit of %s requests that wait for entries"
-                                .formatted(CONNECTIONS_MAX);
-                return Future.failedFuture(
-                        WalrusClientException.notSent(Kind.OVERLOADED, message, null));
+                return Future.failedFuture(exhausted());
             }
             connection = idle.isEmpty() ? open() : idle.remove();
         }
@@ -70,6 +73,13 @@ final class ConnectionPool {
         Future<Reply> reply = Contexts.callFrom(eventLoop, () -> requests.apply(connection));
         return Contexts.on(
                 Contexts.currentOr(eventLoop), reply.andThen(answered -> giveBack(connection)));
+    }
+
+    static WalrusClientException exhausted() {
+        String message =
+                "this client has reached its limit of %s requests that wait for entries"
+                        .formatted(CONNECTIONS_MAX);
+        return WalrusClientException.notSent(Kind.OVERLOADED, message, null);
     }
 
     private ConnectionRouter open() {

@@ -4,6 +4,7 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
+import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
@@ -14,7 +15,9 @@ import java.util.Deque;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the connection for each request. Replies come in order, so long polls and {@link
@@ -24,6 +27,38 @@ import java.util.function.LongConsumer;
  * <p>Any thread may send and close. Everything else happens on the connection's context.
  */
 final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, ColdReads.Owner {
+
+    /** Which nodes a connection may use. */
+    enum Role {
+        /** Any node that serves, preferably at a configured address. */
+        ANY,
+        /** Only the configured addresses, whatever the state of their nodes. */
+        CONFIGURED,
+        /** One node, for the appends to the partitions that it leads. */
+        APPENDS,
+        /** One node, for the reads and takes from the partitions that it leads. */
+        READS;
+
+        boolean isDirect() {
+            return this == APPENDS || this == READS;
+        }
+    }
+
+    /**
+     * These concern the node that gets them, so they never go to one that the client has chosen.
+     */
+    private static final Set<Verb> ABOUT_ONE_NODE =
+            EnumSet.of(
+                    Verb.HELLO,
+                    Verb.METRICS,
+                    Verb.HEALTH,
+                    Verb.DRAIN,
+                    Verb.UNDRAIN,
+                    Verb.LEAVE,
+                    Verb.SCRUB,
+                    Verb.ASIDE,
+                    Verb.ASIDEGET,
+                    Verb.ASIDEDEL);
 
     /** The requests of workers and transactions, whose deadlines keep running on the node. */
     private static final Set<Verb> URGENT =
@@ -38,9 +73,12 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
                     Verb.TXEND,
                     Verb.TXSTATE);
 
+    private static final String LOOKUPS = "lookups";
+
     private final TcpTransport.Shared shared;
     private final NodeFailover failover;
     private final WalrusClientOptions options;
+    private final Role role;
     private final Set<Verb> urgent;
     private final TcpTransport main;
     private final ThrottleProbe probe;
@@ -52,27 +90,48 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
 
     private final UndeployHook verticleEnd;
     private LongConsumer whenThrottled = nanos -> {};
+    private Runnable whenEnding = () -> {};
+
+    /** Only a client's home connection has one, and only if its options allow that. */
+    private @Nullable LeaderRouter leaders;
+
+    /** Carries {@link #ABOUT_ONE_NODE} while the main connection is at a spare address. */
+    private @Nullable ConnectionRouter configured;
 
     static ConnectionRouter create(Context eventLoop, WalrusClientOptions options) {
         var login = new ClientLogin(eventLoop, options, System::nanoTime);
         // If appends keep their order with other requests, only EXTEND may overtake them.
         Set<Verb> urgent = options.isStoredOnce() ? URGENT : Set.of(Verb.EXTEND);
-        var shared = new TcpTransport.Shared(eventLoop, login);
-        return new ConnectionRouter(shared, new NodeFailover(shared, options), options, 0, urgent);
+        var members = new ClusterMembers(options.getAddresses(), System::nanoTime);
+        var shared =
+                new TcpTransport.Shared(
+                        eventLoop, login, new HostLookups(eventLoop.owner()), members);
+        var failover = new NodeFailover(shared, options);
+        var home =
+                new ConnectionRouter(
+                        shared, failover, options, failover.firstAddress(), Role.ANY, urgent);
+        home.whenEnding = failover::close;
+        if (options.isStoredOnce() && options.isStraightToLeaders()) {
+            members.setChecks(failover);
+            home.leaders = new LeaderRouter(eventLoop, home, members);
+        }
+        return home;
     }
 
     private ConnectionRouter(
             TcpTransport.Shared shared,
             NodeFailover failover,
             WalrusClientOptions options,
-            int addressIndex,
+            String firstAddress,
+            Role role,
             Set<Verb> urgent) {
         Context context = shared.context();
         this.shared = shared;
         this.failover = failover;
         this.options = options;
+        this.role = role;
         this.urgent = urgent;
-        this.main = new TcpTransport(shared, options, addressIndex, this);
+        this.main = new TcpTransport(shared, options, firstAddress, this);
         this.probe =
                 new ThrottleProbe(context, this::connectProbe, main::isBusy, this::onThrottled);
         this.coldReads = new ColdReads(this, main.delivery());
@@ -81,20 +140,36 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
         this.verticleEnd = UndeployHook.of(context, this::closeNow);
     }
 
-    /** Returns the same client's connection to a leader. */
+    /** Returns a connection for the appends to a leader, which may be this one. */
     ConnectionRouter toLeader(String address) {
-        if (!options.isStraightToLeaders() || options.getAddresses().equals(List.of(address))) {
-            return this;
-        }
-        var leader =
-                new ConnectionRouter(
-                        shared.withOwnOutages(),
-                        failover,
-                        oneRound().setAddresses(List.of(address)),
-                        0,
-                        urgent);
-        leader.whenThrottled = whenThrottled;
-        return leader;
+        return !options.isStraightToLeaders() || isOnlyAt(address)
+                ? this
+                : toMember(address, Role.APPENDS);
+    }
+
+    boolean isOnlyAt(String address) {
+        return options.getAddresses().equals(List.of(address)) && main.address().equals(address);
+    }
+
+    ConnectionRouter toMember(String address, Role use) {
+        ConnectionRouter member = confinedTo(oneRound().setAddresses(List.of(address)), use);
+        // Calls may be waiting here for the reads that a quota delays there.
+        member.whenThrottled = use == Role.READS ? this::onThrottled : whenThrottled;
+        return member;
+    }
+
+    private ConnectionRouter confinedTo(WalrusClientOptions own, Role use) {
+        own.setStraightToLeaders(false);
+        return new ConnectionRouter(
+                shared.withOwnOutages(), failover, own, own.getAddresses().get(0), use, urgent);
+    }
+
+    TcpTransport main() {
+        return main;
+    }
+
+    ClusterMembers members() {
+        return shared.members();
     }
 
     /** Stops another clock together with its own. Call it before the first request. */
@@ -105,7 +180,7 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
 
     @Override
     public Future<Reply> send(Command command) {
-        return Measurements.request(options.getMetrics(), command, false, main.send(command));
+        return Measurements.request(options.getMetrics(), command, false, main.call(command));
     }
 
     @Override
@@ -122,32 +197,59 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
     /** Uses one connection for all callers, since a failover can bring thousands of them. */
     @Override
     public Future<Reply> resend(Command command) {
-        return longPolls.sendShared("resent", command);
+        return apart(command, node -> node.longPolls.sendShared("resent", command));
     }
 
     @Override
     public Future<Reply> sendApart(Command.Wait command) {
-        return longPolls.exchange(connection -> connection.poll(command));
+        return longPoll(command, connection -> connection.poll(command));
     }
 
     @Override
     public Future<Reply> sendApart(GroupCommand.Take command) {
-        return longPolls.exchange(connection -> connection.poll(command));
+        return longPoll(command, connection -> connection.poll(command));
     }
 
     @Override
     public Future<Reply> sendApart(PinnedCommand command) {
-        return longPolls.exchange(connection -> connection.poll(command));
+        return longPoll(command, connection -> connection.poll(command));
     }
 
     @Override
     public Future<Reply> sendApart(Command.Wait wait, Command.Read read) {
-        return longPolls.exchange(connection -> connection.pollAndRead(wait, read));
+        return longPoll(wait, connection -> connection.pollAndRead(wait, read));
     }
 
     @Override
     public Future<Reply> sendApart(PinnedCommand wait, PinnedCommand read) {
-        return longPolls.exchange(connection -> connection.pollAndRead(wait, read));
+        return longPoll(wait, connection -> connection.pollAndRead(wait, read));
+    }
+
+    private Future<Reply> longPoll(
+            Command wait, Function<ConnectionRouter, Future<Reply>> requests) {
+        return apart(wait, node -> node.longPolls.exchange(requests));
+    }
+
+    private Future<Reply> apart(
+            Command command, Function<ConnectionRouter, Future<Reply>> exchange) {
+        LeaderRouter router = leaders;
+        if (router == null || ended().isComplete()) {
+            return exchange.apply(this);
+        }
+        Context context = shared.context();
+        Promise<Reply> reply = Promise.promise();
+        Runnable send = () -> router.sendApart(command, exchange).onComplete(reply);
+        Contexts.run(context, () -> Contexts.dispatch(context, send));
+        return Contexts.on(Contexts.currentOr(context), reply.future());
+    }
+
+    /** Asks a question of the client's own, which neither delays nor waits for other requests. */
+    Future<Reply> lookUp(Command question) {
+        return siblings.sendShared(LOOKUPS, question);
+    }
+
+    void endLookups() {
+        siblings.closeShared(LOOKUPS);
     }
 
     /**
@@ -183,15 +285,30 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
 
     @Override
     public boolean tryBypass(PendingRequest request) {
-        if (!probe.isThrottled() || !urgent.contains(request.command.verb())) {
+        if (request.isCall && ABOUT_ONE_NODE.contains(request.command.verb()) && main.isAtSpare()) {
+            if (configured == null) {
+                configured = confinedTo(new WalrusClientOptions(options), Role.CONFIGURED);
+            }
+            answerWith(request, configured.main.send(request.command));
+            return true;
+        }
+        return probe.isThrottled() && sendIfUrgent(request);
+    }
+
+    /**
+     * Each group of verbs has a connection, so a transaction's appends delay no acknowledgement.
+     */
+    boolean sendIfUrgent(PendingRequest request) {
+        Verb verb = request.command.verb();
+        if (!urgent.contains(verb)) {
             return false;
         }
-        // Each group of verbs has a connection, so a transaction's appends delay no
-        // acknowledgement.
-        main.whenAnsweredElsewhere(
-                siblings.sendShared(request.command.verb().group(), request.command),
-                answer -> main.delivery().complete(request, answer));
+        answerWith(request, siblings.sendShared(verb.group(), request.command));
         return true;
+    }
+
+    void answerWith(PendingRequest request, Future<Reply> reply) {
+        main.whenAnsweredElsewhere(reply, answer -> main.delivery().complete(request, answer));
     }
 
     @Override
@@ -211,7 +328,25 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
 
     @Override
     public boolean holdBack(PendingRequest request) {
-        return coldReads.holdBack(request);
+        if (leaders == null || !request.isCall) {
+            return coldReads.holdBack(request);
+        }
+        leaders.send(request);
+        return true;
+    }
+
+    /** Sends a call for which {@link LeaderRouter} has chosen this connection. */
+    void sendHere(PendingRequest request) {
+        if (!tryBypass(request) && !coldReads.holdBack(request)) {
+            main.enqueue(request);
+        }
+    }
+
+    @Override
+    public void onTurn() {
+        if (leaders != null) {
+            leaders.sendUnblocked();
+        }
     }
 
     @Override
@@ -226,6 +361,9 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
             Deque<PendingRequest> inFlight,
             Deque<PendingRequest> waiting) {
         failover.onReply(reply);
+        if (leaders != null && request.isCall) {
+            leaders.onReply(request.command, reply);
+        }
         return coldReads.takesReply(request, reply, inFlight, waiting);
     }
 
@@ -237,12 +375,15 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
     @Override
     public void onLate() {
         probe.start();
-        failover.onLate(main);
+        if (role.isDirect()) {
+            // A node with a stale view may have named this leader.
+            failover.suspectAll();
+        }
     }
 
     @Override
     public void onConnected(boolean isSharedName) {
-        failover.onConnected(main, options.getAddresses(), isSharedName);
+        failover.onConnected(main, role, isSharedName);
     }
 
     @Override
@@ -265,6 +406,17 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
         failover.onLost(main);
         probe.onLost();
         coldReads.onLost();
+        if (leaders != null) {
+            leaders.onHomeLost();
+        }
+    }
+
+    /** Unsent reads must not pass those that {@link LeaderRouter} repeats elsewhere. */
+    @Override
+    public boolean keepsUnsent() {
+        return role == Role.APPENDS
+                ? !failover.isAvoided(main.address(), role)
+                : role != Role.READS;
     }
 
     @Override
@@ -293,25 +445,28 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
     @Override
     public void onEnd(Deque<PendingRequest> unanswered) {
         verticleEnd.cancel();
+        whenEnding.run();
         probe.stop();
         siblings.close();
         coldReads.drainTo(unanswered);
+        if (leaders != null) {
+            leaders.close(unanswered);
+        }
+        if (configured != null) {
+            configured.closeNow();
+        }
     }
 
     /** Returns a connection that starts at the same node, and neither logs nor counts anything. */
     private ConnectionRouter connectSibling() {
         var quiet = oneRound().setMetrics(ClientMetrics.NONE);
         return new ConnectionRouter(
-                shared.withOwnOutages(), failover, quiet, main.addressIndex(), Set.of());
+                shared.withOwnOutages(), failover, quiet, main.address(), role, Set.of());
     }
 
     private ConnectionRouter connectLongPoll() {
         return new ConnectionRouter(
-                shared,
-                failover,
-                options,
-                failover.firstIndex() % options.getAddresses().size(),
-                urgent);
+                shared, failover, options, failover.firstAddress(), role, urgent);
     }
 
     private TcpTransport connectProbe() {

@@ -89,6 +89,14 @@ final class Handshake implements FrameHandler {
         return handshake.start(vertx, options.getRequestTimeoutMillis());
     }
 
+    /** Applies a check without logging in, which is a part of connecting. */
+    static Future<Void> greet(
+            Vertx vertx, NetSocket socket, WalrusClientOptions options, ServerCheck check) {
+        var handshake = new Handshake(socket, true, check);
+        handshake.unanswered.add(new Command.Hello());
+        return handshake.start(vertx, options.getConnectTimeoutMillis());
+    }
+
     private Future<Void> start(Vertx vertx, long timeoutMillis) {
         FrameParser frames = FrameParser.ofReplies();
         socket.handler(read -> frames.parse(read, this));

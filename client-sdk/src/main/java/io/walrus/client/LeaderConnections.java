@@ -1,12 +1,10 @@
 package io.walrus.client;
 
 import io.vertx.core.Future;
-import io.vertx.core.json.DecodeException;
+import io.walrus.client.ConnectionRouter.Role;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
-import io.walrus.report.MetricsReport;
-import io.walrus.report.ReportJson;
-import io.walrus.text.JsonText;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -21,12 +19,9 @@ import org.jspecify.annotations.Nullable;
  * A connection to each node that leads a segment which this client writes, beside the one for all
  * other requests. On the client's event loop only.
  *
- * <p>The cluster tells the nodes' addresses ({@code METRICS}). If a node cannot be reached at its
- * address, perhaps because of address translation, its appends go through any node for a minute.
+ * <p>If {@link ClusterMembers} has no usable address for a node, its appends go through any node.
  */
 final class LeaderConnections {
-
-    private static final long AVOID_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
      * How long another node is asked first. It may be cut off and answer from a stale view, whereas
@@ -37,9 +32,8 @@ final class LeaderConnections {
     private final NodeConnection any;
     private final @Nullable Function<String, NodeConnection> connect;
     private final LongSupplier nanoClock;
-    private final Map<Integer, String> addresses = new HashMap<>();
+    private final ClusterMembers members;
     private final Map<String, NodeConnection> connections = new HashMap<>();
-    private final Map<NodeConnection, Long> avoidedUntil = new HashMap<>();
     private final HedgedRequest.Later later;
 
     /** The connection that answered a lookup last. */
@@ -57,11 +51,22 @@ final class LeaderConnections {
             @Nullable Function<String, NodeConnection> connect,
             LongSupplier nanoClock,
             HedgedRequest.Later later) {
+        this(any, connect, new ClusterMembers(List.of(), nanoClock), nanoClock, later);
+    }
+
+    LeaderConnections(
+            NodeConnection any,
+            @Nullable Function<String, NodeConnection> connect,
+            ClusterMembers members,
+            LongSupplier nanoClock,
+            HedgedRequest.Later later) {
+        this.members = members;
         this.any = any;
         this.lastAnswered = any;
         this.later = later;
         this.connect = connect;
         this.nanoClock = nanoClock;
+        members.whenRemoved(this::disconnect);
     }
 
     /** Sends everything through one node, without asking for the addresses of the others. */
@@ -69,18 +74,24 @@ final class LeaderConnections {
         return new LeaderConnections(any, null, System::nanoTime, (millis, hedge) -> {});
     }
 
+    /** Returns the connection to a node that has just been named as a partition's leader. */
+    Future<NodeConnection> toLeaderOf(String partition, int node) {
+        members.onLeaderFound(Partition.of(partition), node);
+        return to(node);
+    }
+
     /** The connection to a node; never fails. */
     Future<NodeConnection> to(int node) {
         if (connect == null) {
             return Future.succeededFuture(any);
         }
-        if (addresses.containsKey(node)) {
+        if (members.knows(node)) {
             return Future.succeededFuture(connectionTo(node));
         }
         return ask(new Command.Metrics())
                 .map(
                         reply -> {
-                            learn(reply);
+                            members.learn(reply);
                             return connectionTo(node);
                         })
                 .otherwise(any);
@@ -94,7 +105,7 @@ final class LeaderConnections {
         Iterator<NodeConnection> connections =
                 Stream.concat(
                                 Stream.of(lastAnswered, any),
-                                List.copyOf(addresses.keySet()).stream().map(this::connectionTo))
+                                members.nodes().stream().map(this::connectionTo))
                         .distinct()
                         .iterator();
         return new HedgedRequest(question, connections, this::onAnsweredBy, later).ask();
@@ -107,61 +118,37 @@ final class LeaderConnections {
         }
     }
 
-    private void learn(Reply reply) {
-        if (reply instanceof Reply.Json json) {
-            try {
-                var metrics =
-                        ReportJson.read(JsonText.parseObject(json.text()), MetricsReport.class);
-                for (var node : metrics.nodes().entrySet()) {
-                    String address = node.getValue().clientAddr();
-                    if (!address.isEmpty()) {
-                        ServerAddress.parse(address);
-                        addresses.put(node.getKey(), address);
-                    }
-                }
-                closeFormerAddresses();
-            } catch (DecodeException | IllegalArgumentException otherForm) {
-                // a server with another form of METRICS is used through any connection
-            }
+    private void disconnect(String address) {
+        NodeConnection former = connections.remove(address);
+        if (former != null) {
+            lastAnswered = lastAnswered == former ? any : lastAnswered;
+            former.close();
         }
-    }
-
-    private void closeFormerAddresses() {
-        for (String address : List.copyOf(connections.keySet())) {
-            if (!addresses.containsValue(address) && connections.get(address) != any) {
-                NodeConnection former = connections.remove(address);
-                lastAnswered = lastAnswered == former ? any : lastAnswered;
-                former.close();
-            }
-        }
-        avoidedUntil.keySet().retainAll(connections.values());
     }
 
     private NodeConnection connectionTo(int node) {
-        String address = addresses.get(node);
+        String address = members.addressOf(node, Role.APPENDS);
         if (address == null) {
             return any;
         }
         NodeConnection connection = connections.computeIfAbsent(address, connect);
-        Long until = avoidedUntil.get(connection);
-        return until == null || until - nanoClock.getAsLong() <= 0 ? connection : any;
+        // That connection may move to another node, so it is not remembered for this one.
+        connections.remove(address, any);
+        return connection;
     }
 
     /** The node could not be reached there; its address may have changed. */
     void avoid(NodeConnection connection) {
-        if (connection != any) {
-            avoidedUntil.put(connection, nanoClock.getAsLong() + AVOID_NANOS);
-            addresses.clear();
+        for (var open : connections.entrySet()) {
+            if (open.getValue() == connection) {
+                members.onUnreachable(open.getKey());
+            }
         }
     }
 
     /** Ends the connections; what is on them has been answered. */
     Future<Void> close() {
-        return Future.join(
-                        connections.values().stream()
-                                .filter(connection -> connection != any)
-                                .map(NodeConnection::close)
-                                .toList())
+        return Future.join(connections.values().stream().map(NodeConnection::close).toList())
                 .mapEmpty();
     }
 }

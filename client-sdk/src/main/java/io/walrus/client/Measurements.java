@@ -61,7 +61,7 @@ final class Measurements {
         return result.result() instanceof Reply.Err err ? err.code().name() : null;
     }
 
-    private static List<Buffer> entriesOf(Command command, @Nullable Reply reply) {
+    static List<Buffer> entriesOf(Command command, @Nullable Reply reply) {
         if (reply instanceof Reply.Batch batch) {
             // The reply to READKEY starts with a header.
             return command instanceof RecordCommand.ReadKey
@@ -89,7 +89,7 @@ final class Measurements {
                 : List.of();
     }
 
-    private static long bytesOf(List<Buffer> entries) {
+    static long bytesOf(List<Buffer> entries) {
         long bytes = 0;
         for (Buffer entry : entries) {
             bytes += entry.length();

@@ -1,224 +1,311 @@
 package io.walrus.client;
 
-import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
-import io.vertx.core.net.SocketAddress;
-import io.walrus.client.TcpTransport.Endpoint;
-import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.client.ConnectionRouter.Role;
+import io.walrus.client.Reconnector.Endpoint;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.lang.System.Logger.Level;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a client's connections away from a node that cannot serve, if another of its addresses
- * leads to one that can. Used on the client's event loop, except for {@link #firstIndex}.
+ * Moves a client's connections away from a node that is sick, silent or behind a bad link, if
+ * another node does better. Used on the client's event loop, except for {@link #firstAddress}.
  *
  * <p>Replies do not reveal such a node: a long poll just waits, STATE is stale, and NO_LEADER may
- * concern one topic on every node. So while requests wait or are refused, this class sends HELLO on
- * a separate connection, and learns whether the node has a lease. A client with one address never
- * asks, and one whose whole cluster has lost its leases stays where it is.
+ * concern one topic on every node. So while requests wait, are slow or are refused, a {@link
+ * NodeProbe} checks their node. A client that knows no other node never asks, and one whose nodes
+ * are all equally bad stays where it is.
  */
-final class NodeFailover {
+final class NodeFailover implements ClusterMembers.Checks {
 
     private static final long CHECK_MILLIS = 1_000;
 
-    /** An ordinary election interrupts the leases for less than this. */
-    private static final long LEASE_EXPIRED_MILLIS_MAX = 2_000;
+    /** An unused probe stays open for this many checks, since a login can be expensive. */
+    private static final int IDLE_CHECKS_MAX = 10;
 
-    /** A node that stalls for a few seconds keeps its clients. */
-    private static final long SILENT_MILLIS_MAX = 5_000;
+    private static final class Node {
+        final NodeProbe probe;
+        final NodeRating rating;
+        long neededAtCheck;
+        long askedAtCheck = -1;
 
-    private enum State {
-        SERVING,
-        UNABLE,
-        UNKNOWN
+        /** Whether a configured or spare address leads to it, so that connections can move here. */
+        boolean isCandidate;
+
+        /** The node beside which this one's link was found to be bad, until it has recovered. */
+        @Nullable NodeRating betterLink;
+
+        boolean isMoveLogged;
+
+        Node(NodeProbe probe) {
+            this.probe = probe;
+            this.rating = probe.rating;
+        }
+
+        boolean hasBadLink() {
+            return betterLink != null;
+        }
     }
 
     private final TcpTransport.Shared shared;
     private final WalrusClientOptions options;
-
-    /** The open connections that have another address to move to. */
-    private final Set<TcpTransport> watched = new HashSet<>();
-
-    private final Map<String, TcpTransport> probes = new HashMap<>();
-
-    /** The answers of the current check, in which each node is asked once. */
-    private final Map<String, Future<State>> states = new HashMap<>();
-
-    private boolean isChecking;
+    private final Map<TcpTransport, Role> connections = new HashMap<>();
+    private final Map<String, Node> nodes = new LinkedHashMap<>();
+    private final Set<TcpTransport> greeters = new HashSet<>();
+    private long checks;
+    private boolean hasChoice;
+    private boolean isTimerSet;
     private boolean isSuspicious;
-    private volatile int firstIndex;
+    private boolean isClosed;
+    private volatile String firstAddress;
 
     NodeFailover(TcpTransport.Shared shared, WalrusClientOptions options) {
         this.shared = shared;
         this.options = options;
+        this.firstAddress = options.getAddresses().get(0);
+        this.hasChoice = options.getAddresses().size() > 1;
     }
 
-    /** Returns the index of the address at which a new connection should start. */
-    int firstIndex() {
-        return firstIndex;
+    /** Returns the address at which a new connection should start. */
+    String firstAddress() {
+        return firstAddress;
     }
 
-    void onConnected(TcpTransport connection, List<String> addresses, boolean isSharedName) {
-        if (addresses.equals(options.getAddresses()) && (addresses.size() > 1 || isSharedName)) {
-            watched.add(connection);
+    @Override
+    public Future<?> greet(String address) {
+        if (isClosed) {
+            return Future.failedFuture(WalrusClientException.closed());
+        }
+        TcpTransport greeter = TcpTransport.probeOf(address, shared, options);
+        greeters.add(greeter);
+        return greeter.send(new Command.Hello())
+                .expecting(Reply.Json.class::isInstance)
+                .andThen(answer -> onGreeted(greeter, answer.succeeded()));
+    }
+
+    private void onGreeted(TcpTransport greeter, boolean isReached) {
+        greeters.remove(greeter);
+        greeter.closeNow();
+        hasChoice |= isReached && shared.members().isCluster();
+        checkSoon();
+    }
+
+    /**
+     * Appends stay with a sick leader until it hands over, which their producers notice. A waiting
+     * read would not notice it.
+     */
+    @Override
+    public boolean isAvoided(String address, Role role) {
+        for (Node node : nodes.values()) {
+            boolean isBad =
+                    node.hasBadLink() || (role == Role.READS && node.rating.isHandingOver());
+            if (isBad && node.probe.endpoint.address().equals(address)) {
+                node.neededAtCheck = checks;
+                return true;
+            }
+        }
+        return false;
+    }
+
+    void onConnected(TcpTransport connection, Role role, boolean isSharedName) {
+        hasChoice |= isSharedName;
+        if (role != Role.CONFIGURED && !isClosed) {
+            connections.put(connection, role);
+        }
+        if (role.isDirect()) {
+            closeIfAvoided(connection, role);
+        } else if (connection.isAtSpare()) {
+            firstAddress = connection.address();
         }
     }
 
     void onLost(TcpTransport connection) {
-        watched.remove(connection);
-        if (watched.isEmpty()) {
-            closeProbesExcept(Set.of());
-        }
-    }
-
-    /** A leader that does not answer may have been named by a node with a stale view. */
-    void onLate(TcpTransport connection) {
-        if (!watched.contains(connection)) {
-            suspect();
-        }
+        connections.remove(connection);
     }
 
     void onReply(Reply reply) {
         if (reply instanceof Reply.Err err) {
             switch (err.code()) {
-                case NO_LEADER, NO_SEGMENT, TIMED_OUT, UNKNOWN -> suspect();
+                case NO_LEADER, NO_SEGMENT, TIMED_OUT, UNKNOWN -> suspectAll();
                 default -> {}
             }
         }
     }
 
-    private void suspect() {
+    void suspectAll() {
         isSuspicious = true;
         checkSoon();
     }
 
     void checkSoon() {
-        if (!isChecking && !watched.isEmpty()) {
-            isChecking = true;
+        if (!isTimerSet && hasChoice && !isClosed) {
+            isTimerSet = true;
             Contexts.after(shared.context(), CHECK_MILLIS, this::checkAll);
         }
     }
 
     private void checkAll() {
-        var suspects = new HashMap<String, Endpoint>();
-        for (TcpTransport connection : watched) {
-            if (isSuspicious || connection.hasWaited(CHECK_MILLIS)) {
-                suspects.put(connection.endpoint().key(), connection.endpoint());
+        isTimerSet = false;
+        checks++;
+        connections.keySet().forEach(this::checkNodeOf);
+        isSuspicious = false;
+        for (Node node : List.copyOf(nodes.values())) {
+            if (checks - node.neededAtCheck > IDLE_CHECKS_MAX) {
+                nodes.remove(node.probe.endpoint.key());
+                node.probe.close();
+            } else if (node.hasBadLink() || node.rating.isSuspect() || node.rating.wasSlow()) {
+                ask(node, false);
             }
         }
-        isSuspicious = false;
-        Future.join(suspects.values().stream().map(this::check).toList())
-                .onComplete(done -> endCheck());
-    }
-
-    private void endCheck() {
-        boolean isBusy = isSuspicious || watched.stream().anyMatch(TcpTransport::isBusy);
-        var kept = new HashSet<>(states.keySet());
-        if (isBusy) {
-            // A probe stays open from one long poll to the next, since a login can be expensive.
-            watched.forEach(connection -> kept.add(connection.endpoint().key()));
-        }
-        closeProbesExcept(kept);
-        states.clear();
-        isChecking = false;
-        if (isBusy || !probes.isEmpty()) {
+        if (!nodes.isEmpty() || connections.keySet().stream().anyMatch(TcpTransport::isBusy)) {
             checkSoon();
         }
     }
 
-    private Future<?> check(Endpoint suspect) {
-        return stateOf(suspect)
-                .compose(
-                        state -> state == State.UNABLE ? leave(suspect) : Future.succeededFuture());
-    }
-
-    /** Asks all nodes at once. The first one that serves gets the connections. */
-    private Future<Void> leave(Endpoint unable) {
-        var attempts = new ArrayList<Future<?>>();
-        List<SocketAddress> addresses = options.socketAddresses();
-        for (int i = 0; i < addresses.size(); i++) {
-            int index = i;
-            attempts.add(
-                    TcpConnector.resolve(addresses.get(index), options, shared.hosts())
-                            .compose(all -> moveToAny(unable, index, all)));
+    private void checkNodeOf(TcpTransport connection) {
+        boolean wasSlow = connection.takeSlowReplies();
+        if (isSuspicious
+                || wasSlow
+                || connection.isAtSpare()
+                || connection.hasWaited(CHECK_MILLIS)) {
+            ask(need(connection.endpoint()), wasSlow && !connection.hasPolled());
         }
-        return Future.join(attempts).mapEmpty();
     }
 
-    private Future<Void> moveToAny(Endpoint unable, int index, List<SocketAddress> all) {
-        var attempts = new ArrayList<Future<?>>();
-        for (SocketAddress resolved : all) {
-            var other = new Endpoint(index, resolved);
-            attempts.add(
-                    stateOf(other)
-                            .expecting(State.SERVING::equals)
-                            .onSuccess(serving -> move(unable, other)));
+    private Node need(Endpoint endpoint) {
+        Node node =
+                nodes.computeIfAbsent(
+                        endpoint.key(),
+                        key -> new Node(new NodeProbe(endpoint, shared, options, this::decide)));
+        node.neededAtCheck = checks;
+        return node;
+    }
+
+    private void ask(Node node, boolean isThorough) {
+        if (node.askedAtCheck != checks) {
+            node.askedAtCheck = checks;
+            node.probe.check(isThorough);
         }
-        return Future.join(attempts).mapEmpty();
     }
 
-    private void move(Endpoint from, Endpoint to) {
-        List<TcpTransport> moving =
-                watched.stream().filter(one -> one.endpoint().key().equals(from.key())).toList();
-        if (moving.isEmpty()) {
+    /** Acts on the latest ratings. */
+    private void decide() {
+        List<Node> others =
+                nodes.values().stream()
+                        .filter(node -> node.isCandidate && checks - node.askedAtCheck <= 1)
+                        .toList();
+        nodes.values().forEach(node -> rateLink(node, others));
+        boolean needsCandidates = false;
+        for (var open : connections.entrySet()) {
+            TcpTransport connection = open.getKey();
+            Node node = nodes.get(connection.endpoint().key());
+            if (node == null) {
+                continue;
+            }
+            needsCandidates |= node.rating.isSuspect() || connection.isAtSpare();
+            if (open.getValue().isDirect()) {
+                closeIfAvoided(connection, open.getValue());
+            } else {
+                moveIfBetter(connection, node, others);
+            }
+        }
+        if (needsCandidates) {
+            options.getAddresses().forEach(this::checkCandidates);
+            shared.members().spares().forEach(this::checkCandidates);
+        }
+    }
+
+    private static void rateLink(Node node, List<Node> others) {
+        for (Node other : others) {
+            if (node.rating.hasWorseLinkThan(other.rating)) {
+                node.betterLink = other.rating;
+            }
+        }
+        if (node.betterLink != null && node.rating.isAsGoodAs(node.betterLink)) {
+            node.betterLink = null;
+        }
+    }
+
+    private void checkCandidates(String address) {
+        TcpConnector.resolve(ServerAddress.parse(address), options, shared.hosts())
+                .onSuccess(all -> all.forEach(one -> checkCandidate(new Endpoint(address, one))));
+    }
+
+    private void checkCandidate(Endpoint endpoint) {
+        if (!isClosed) {
+            Node node = need(endpoint);
+            node.isCandidate = true;
+            ask(node, false);
+        }
+    }
+
+    /** A connection to a leader has nowhere to move, so its senders choose another one. */
+    private void closeIfAvoided(TcpTransport connection, Role role) {
+        Node node = nodes.get(connection.endpoint().key());
+        if (node != null && isAvoided(connection.address(), role)) {
+            connection.moveTo(connection.endpoint(), graceMillis(node));
+        }
+    }
+
+    private void moveIfBetter(TcpTransport connection, Node from, List<Node> others) {
+        boolean hasGoodLink =
+                others.stream()
+                        .anyMatch(one -> !one.hasBadLink() && from.rating.isWorseThan(one.rating));
+        for (Node other : others) {
+            Endpoint to = other.probe.endpoint;
+            if (from.rating.isWorseThan(other.rating) && (!other.hasBadLink() || !hasGoodLink)) {
+                logMove(from, to);
+                move(connection, to, graceMillis(from));
+                return;
+            }
+            if (connection.isAtSpare()
+                    && options.getAddresses().contains(to.address())
+                    && other.rating.isAsGoodAs(from.rating)) {
+                move(connection, to, Integer.MAX_VALUE);
+                return;
+            }
+        }
+    }
+
+    /** The entries of an abandoned take are not redelivered until their hold expires. */
+    private static long graceMillis(Node node) {
+        return node.rating.isSilent() ? 0 : CHECK_MILLIS / 2;
+    }
+
+    private void move(TcpTransport connection, Endpoint to, long graceMillis) {
+        firstAddress = to.address();
+        shared.hosts().tryFirst(to.resolved());
+        connection.moveTo(to, graceMillis);
+    }
+
+    private void logMove(Node from, Endpoint to) {
+        if (from.isMoveLogged) {
             return;
         }
+        from.isMoveLogged = true;
+        String reason =
+                from.rating.isSick()
+                        ? "is sick or cut off from its cluster"
+                        : "responds slowly or not at all";
         // Whoever limits the rounds, such as the command line, reports its own failures.
         PullLoop.LOGGER.log(
                 options.getConnectRoundsMax() == 0 ? Level.WARNING : Level.DEBUG,
-                "The Walrus client moves to %s, because %s is cut off from its cluster or does not respond"
-                        .formatted(to.key(), from.key()));
-        firstIndex = to.index();
-        shared.hosts().tryFirst(to.resolved());
-        for (TcpTransport connection : moving) {
-            watched.remove(connection);
-            connection.moveTo(to);
-        }
+                "The Walrus client moves to %s, because %s %s"
+                        .formatted(to.key(), from.probe.endpoint.key(), reason));
     }
 
-    private Future<State> stateOf(Endpoint node) {
-        return watched.isEmpty()
-                ? Future.succeededFuture(State.UNKNOWN)
-                : states.computeIfAbsent(node.key(), key -> ask(node));
-    }
-
-    private Future<State> ask(Endpoint node) {
-        return probes.computeIfAbsent(
-                        node.key(), key -> TcpTransport.probeOf(node, shared, options))
-                .send(
-                        new Command.Hello(),
-                        Math.min(SILENT_MILLIS_MAX, options.getRequestTimeoutMillis()))
-                .transform(answer -> Future.succeededFuture(stateIn(answer)));
-    }
-
-    private static State stateIn(AsyncResult<Reply> hello) {
-        if (hello.cause() instanceof WalrusClientException failure
-                && failure.kind() == Kind.TIMED_OUT) {
-            return State.UNABLE;
-        }
-        if (!(Replies.jsonOrEmpty(hello.result()).getValue("lease_expired_millis")
-                instanceof Number millis)) {
-            return State.UNKNOWN;
-        }
-        if (millis.longValue() == 0) {
-            return State.SERVING;
-        }
-        return millis.longValue() > LEASE_EXPIRED_MILLIS_MAX ? State.UNABLE : State.UNKNOWN;
-    }
-
-    private void closeProbesExcept(Set<String> kept) {
-        for (String key : List.copyOf(probes.keySet())) {
-            if (!kept.contains(key)) {
-                Objects.requireNonNull(probes.remove(key)).closeNow();
-            }
-        }
+    void close() {
+        isClosed = true;
+        connections.clear();
+        nodes.values().forEach(node -> node.probe.close());
+        nodes.clear();
+        greeters.forEach(TcpTransport::closeNow);
     }
 }

@@ -2,8 +2,11 @@ package io.walrus.client;
 
 import io.vertx.core.Context;
 import io.vertx.core.Promise;
+import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
@@ -32,6 +35,12 @@ final class PendingRequest {
     /** How often a node has refused it because a login had ended. */
     int loginRepeats;
 
+    /** Whether the application has made it, so that it has a place in the order of the calls. */
+    boolean isCall;
+
+    /** Runs on the connection's context, before the caller gets the answer. */
+    Runnable whenAnswered = () -> {};
+
     PendingRequest(
             Command command, long bytes, long calledNanos, long patienceMillis, Context caller) {
         this.command = command;
@@ -41,6 +50,34 @@ final class PendingRequest {
         this.patienceMillis = patienceMillis;
         this.caller = caller;
         this.promise = Contexts.promise(caller);
+    }
+
+    boolean isRead() {
+        return command.verb().effect() == Verb.Effect.NONE
+                && command.verb() != Verb.AUTH
+                && (isCall || command.verb() != Verb.HELLO);
+    }
+
+    /** Returns whether it is a take, or concerns taken entries outside a transaction. */
+    boolean isWork() {
+        return switch (command.verb()) {
+            case TAKE, TAKER, ACK, GIVEBACK, EXTEND -> true;
+            default -> false;
+        };
+    }
+
+    boolean isUnnumberedChange() {
+        return command.verb().effect() != Verb.Effect.NONE
+                && command.verb() != Verb.AUTH
+                && !isNumbered();
+    }
+
+    boolean isNumbered() {
+        Command plain = command.unpinned();
+        return plain instanceof Command.AppendNumbered
+                || (plain instanceof RecordCommand.Append records && records.segment() != 0)
+                || (plain instanceof RecordCommand.Conditional append && append.segment() != 0)
+                || (plain instanceof BatchCommand.Append batch && batch.segment() != 0);
     }
 
     /**

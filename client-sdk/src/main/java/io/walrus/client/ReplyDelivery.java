@@ -59,6 +59,7 @@ final class ReplyDelivery {
 
     private void answer(PendingRequest request, Runnable answer) {
         gate.leave(request.bytes);
+        request.whenAnswered.run();
         if (request.caller == eventLoop) {
             answer.run();
         } else {

@@ -54,7 +54,7 @@ final class SegmentLookup {
         if (segment > 0) {
             long topicId = number(state, "topic_id");
             int partitions = (int) Math.max(1, number(state, "partitions"));
-            return leaders.to((int) number(state, "leader_node"))
+            return leaders.toLeaderOf(question.topic(), (int) number(state, "leader_node"))
                     .map(connection -> new Found(topicId, segment, connection, partitions));
         }
         if (question instanceof RecordCommand.Leader && answer.result() instanceof Reply.Err) {

@@ -2,15 +2,18 @@ package io.walrus.client;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
 import io.walrus.client.Handshake.LoginFailure;
 import io.walrus.internal.KeepAlive;
+import io.walrus.internal.NodeGreeting;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Opens the sockets of one {@link TcpTransport}, one at a time, on its context. */
@@ -22,6 +25,9 @@ final class TcpConnector {
      * @param needsAuth whether the token has yet to be sent, ahead of the first requests
      */
     record Opened(NetSocket socket, String token, boolean needsAuth, SocketAddress resolved) {}
+
+    private record Attempt(
+            String token, @Nullable ServerCheck beforeLogin, @Nullable ServerCheck afterLogin) {}
 
     /**
      * Owns the NetClient, and keeps it from being garbage collected. If the verticle owned it,
@@ -44,9 +50,19 @@ final class TcpConnector {
         this.login = login;
     }
 
-    Future<Opened> open(SocketAddress address, @Nullable ServerCheck check) {
+    /**
+     * Connects to one of a name's addresses.
+     *
+     * @param identity must pass before the token is sent
+     * @param check must pass after the login
+     */
+    Future<Opened> open(
+            SocketAddress address, @Nullable ServerCheck identity, @Nullable ServerCheck check) {
         return resolve(address, options, hosts)
-                .compose(all -> login.attempt(address.toString(), () -> logIn(all, check)));
+                .compose(
+                        all ->
+                                login.attempt(
+                                        address.toString(), () -> logIn(all, identity, check)));
     }
 
     static Future<List<SocketAddress>> resolve(
@@ -56,20 +72,47 @@ final class TcpConnector {
         return isProxied ? Future.succeededFuture(List.of(address)) : hosts.resolve(address);
     }
 
-    private Future<Opened> logIn(List<SocketAddress> all, @Nullable ServerCheck check) {
+    private Future<Opened> logIn(
+            List<SocketAddress> all, @Nullable ServerCheck identity, @Nullable ServerCheck check) {
         latestLookup = all;
-        return login.token().compose(token -> connectToAny(all, token, check));
+        return login.token()
+                .compose(token -> connectToBest(all, new Attempt(token, identity, check)));
     }
 
-    private Future<Opened> connectToAny(
-            List<SocketAddress> all, String token, @Nullable ServerCheck check) {
-        return connect(all.get(0), token, check)
-                .recover(failure -> connectToRest(all, token, check, failure));
+    /**
+     * A change that has reached a sick node cannot be repeated elsewhere, so the nodes of a shared
+     * name are asked first. If none of them serves, any will do.
+     */
+    private Future<Opened> connectToBest(List<SocketAddress> all, Attempt attempt) {
+        if (!isSharedName() || attempt.beforeLogin() != null) {
+            return connectToAny(all, attempt);
+        }
+        return connectToAny(
+                        all,
+                        new Attempt(
+                                attempt.token(), TcpConnector::whySkipped, attempt.afterLogin()))
+                .recover(
+                        failure ->
+                                failure instanceof SocketException
+                                                || LoginFailure.refusalIn(failure) != null
+                                        ? Future.failedFuture(failure)
+                                        : connectToAny(all, attempt));
+    }
+
+    private static Optional<String> whySkipped(JsonObject hello) {
+        return NodeGreeting.in(hello).shouldBeSkipped()
+                ? Optional.of("the node is sick or has no lease")
+                : Optional.empty();
+    }
+
+    private Future<Opened> connectToAny(List<SocketAddress> all, Attempt attempt) {
+        return connect(all.get(0), attempt)
+                .recover(failure -> connectToRest(all, attempt, failure));
     }
 
     /** A refused login is not repeated, because every node would count it as another guess. */
     private Future<Opened> connectToRest(
-            List<SocketAddress> all, String token, @Nullable ServerCheck check, Throwable failure) {
+            List<SocketAddress> all, Attempt attempt, Throwable failure) {
         if (isClosed) {
             return Future.failedFuture(failure);
         }
@@ -78,21 +121,27 @@ final class TcpConnector {
             return Future.failedFuture(failure);
         }
         // An unreachable address must not hide, for example, another one's wrong certificate.
-        return connectToAny(all.subList(1, all.size()), token, check)
+        return connectToAny(all.subList(1, all.size()), attempt)
                 .recover(
                         later ->
                                 Future.failedFuture(
                                         later instanceof SocketException ? failure : later));
     }
 
-    private Future<Opened> connect(
-            SocketAddress resolved, String token, @Nullable ServerCheck check) {
+    private Future<Opened> connect(SocketAddress resolved, Attempt attempt) {
         if (isClosed) {
             return Future.failedFuture("the client is closed");
         }
         return net().connect(resolved)
-                .compose(socket -> prepare(socket, resolved, token, check))
-                .recover(failure -> onFailed(token, failure));
+                .compose(socket -> greet(socket, attempt.beforeLogin()))
+                .compose(socket -> prepare(socket, resolved, attempt.token(), attempt.afterLogin()))
+                .recover(failure -> onFailed(attempt.token(), failure));
+    }
+
+    private Future<NetSocket> greet(NetSocket socket, @Nullable ServerCheck check) {
+        return check == null
+                ? Future.succeededFuture(socket)
+                : Handshake.greet(netOwner.owner(), socket, options, check).map(socket);
     }
 
     private Future<Opened> prepare(

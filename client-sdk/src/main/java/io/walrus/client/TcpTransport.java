@@ -7,25 +7,22 @@ import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
-import io.vertx.core.net.SocketAddress;
+import io.walrus.client.Reconnector.Endpoint;
 import io.walrus.client.WalrusClientException.Kind;
-import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.protocol.Verb;
-import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Commands over one TCP connection at a time, to the first address that is reachable.
@@ -36,7 +33,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * unless the node has refused it or it changes nothing; see {@link Owner#takesReply}, {@link
  * #moveTo} and {@link EndedLogin}.
  */
-final class TcpTransport implements TcpSession.Owner {
+final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
+
+    /** This many replies that each took this long are a reason to check the node. */
+    private static final int SLOW_REPLIES_MIN = 3;
+
+    private static final long SLOW_REPLY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** May move requests to other connections; by default, it moves none. Called on the context. */
     interface Owner {
@@ -49,6 +51,9 @@ final class TcpTransport implements TcpSession.Owner {
         default boolean holdBack(PendingRequest request) {
             return false;
         }
+
+        /** Called in each turn, before new requests are offered. */
+        default void onTurn() {}
 
         default boolean isHoldingBack() {
             return false;
@@ -82,26 +87,28 @@ final class TcpTransport implements TcpSession.Owner {
 
         default void onLost() {}
 
+        /** Returns whether the unsent requests of a lost connection wait for the next one. */
+        default boolean keepsUnsent() {
+            return true;
+        }
+
         /** Adds the requests that it still keeps, which then fail. May be called twice. */
         default void onEnd(Deque<PendingRequest> unanswered) {}
     }
 
     /** Connections that share this look each host up once, and log each outage once. */
     record Shared(
-            Context context, ClientLogin login, HostLookups hosts, AtomicBoolean isOutageLogged) {
-        Shared(Context context, ClientLogin login) {
-            this(context, login, new HostLookups(context.owner()), new AtomicBoolean());
+            Context context,
+            ClientLogin login,
+            HostLookups hosts,
+            ClusterMembers members,
+            AtomicBoolean isOutageLogged) {
+        Shared(Context context, ClientLogin login, HostLookups hosts, ClusterMembers members) {
+            this(context, login, hosts, members, new AtomicBoolean());
         }
 
         Shared withOwnOutages() {
-            return new Shared(context, login, hosts, new AtomicBoolean());
-        }
-    }
-
-    /** One IP address of the address with this index in the options. */
-    record Endpoint(int index, SocketAddress resolved) {
-        String key() {
-            return HostLookups.keyOf(resolved);
+            return new Shared(context, login, hosts, members);
         }
     }
 
@@ -109,16 +116,11 @@ final class TcpTransport implements TcpSession.Owner {
     private final Context context;
     private final WalrusClientOptions options;
     private final Owner owner;
-    private final List<SocketAddress> addresses;
     private final ClientLogin login;
-    private final HostLookups hosts;
-    private final TcpConnector connector;
+    private final Reconnector reconnector;
     private final TimeoutClock nanoClock = new TimeoutClock(System::nanoTime);
-    private final ReconnectBackoff pause;
     private final AdmissionGate gate;
     private final ReplyDelivery delivery;
-    private final ConnectFailures connectFailures = new ConnectFailures();
-    private final AtomicBoolean isOutageLogged;
 
     private final Queue<PendingRequest> inbox = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean turnIsComing = new AtomicBoolean();
@@ -135,31 +137,30 @@ final class TcpTransport implements TcpSession.Owner {
     /** Where the next session goes, while the current one is being left; otherwise null. */
     private Endpoint destination;
 
+    /** The oldest request that the current read has answered. */
+    private PendingRequest firstAnswered;
+
     private Runnable stopRenewal = () -> {};
     private Future<Reply> latestRenewal = Future.succeededFuture();
-    private boolean connecting;
     private boolean ending;
     private boolean timerIsSet;
     private long timerId;
     private long timerDueNanos;
-    private int addressIndex;
-    private int failedRounds;
+    private boolean hasPolled;
+    private long slowReplies;
+    private long graceEndNanos;
     private long heardNanos;
     private long lastDeadlineNanos;
     private long reportedLateNanos = nanoClock.getAsLong();
 
-    TcpTransport(Shared shared, WalrusClientOptions options, int addressIndex, Owner owner) {
+    TcpTransport(Shared shared, WalrusClientOptions options, String firstAddress, Owner owner) {
         this.context = shared.context();
         this.vertx = context.owner();
         this.login = shared.login();
-        this.isOutageLogged = shared.isOutageLogged();
-        this.connector = new TcpConnector(context, options, shared.hosts(), login);
-        this.hosts = shared.hosts();
         this.options = options;
         this.owner = owner;
-        this.addresses = options.socketAddresses();
-        this.addressIndex = addressIndex;
-        this.pause = new ReconnectBackoff(options, new Random());
+        ServerCheck check = options.getServerCheck() == null ? null : this::checkServer;
+        this.reconnector = new Reconnector(shared, options, firstAddress, check, this);
         this.gate = new AdmissionGate(options.getPendingMax(), options.getPendingBytesMax());
         this.delivery = new ReplyDelivery(context, gate);
     }
@@ -169,14 +170,24 @@ final class TcpTransport implements TcpSession.Owner {
      * quota nor a download delays a HELLO, so it needs no router.
      */
     static TcpTransport probeOf(Endpoint node, Shared shared, WalrusClientOptions options) {
+        HostLookups fixed = shared.hosts().only(node.resolved());
+        var own = new Shared(shared.context(), shared.login(), fixed, shared.members());
+        return probeOf(node.address(), own, options);
+    }
+
+    static TcpTransport probeOf(String address, Shared shared, WalrusClientOptions options) {
         var quiet =
                 new WalrusClientOptions(options)
                         .setConnectRoundsMax(1)
                         .setMetrics(ClientMetrics.NONE)
-                        .setAddresses(List.of(options.getAddresses().get(node.index())));
-        HostLookups fixed = shared.hosts().only(node.resolved());
-        var own = new Shared(shared.context(), shared.login(), fixed, new AtomicBoolean());
-        return new TcpTransport(own, quiet, 0, new Owner() {});
+                        .setStraightToLeaders(false)
+                        .setAddresses(List.of(address));
+        return new TcpTransport(shared.withOwnOutages(), quiet, address, new Owner() {});
+    }
+
+    /** Sends a call of the application, for which the owner may choose another node. */
+    Future<Reply> call(Command command) {
+        return send(command, options.getRequestTimeoutMillis(), true);
     }
 
     Future<Reply> send(Command command) {
@@ -184,6 +195,10 @@ final class TcpTransport implements TcpSession.Owner {
     }
 
     Future<Reply> send(Command command, long patienceMillis) {
+        return send(command, patienceMillis, false);
+    }
+
+    private Future<Reply> send(Command command, long patienceMillis, boolean isCall) {
         long bytes = CommandWriter.bodyBytesMax(command);
         int limit = CommandWriter.bodyBytesLimit(command, options.getFrameBytesMax());
         if (bytes > Math.max(limit, CommandWriter.SMALL_BODY_BYTES_MAX)) {
@@ -206,6 +221,7 @@ final class TcpTransport implements TcpSession.Owner {
                         nanoClock.getAsLong(),
                         patienceMillis,
                         Contexts.currentOr(context));
+        request.isCall = isCall;
         inbox.add(request);
         askForATurn();
         return request.promise.future();
@@ -246,6 +262,10 @@ final class TcpTransport implements TcpSession.Owner {
 
     @Override
     public void onReply(TcpSession from, PendingRequest request, Reply reply) {
+        if (firstAnswered == null) {
+            firstAnswered = request;
+            hasPolled |= request.command.waitMillis() > 0;
+        }
         if (destination != null
                 && from.inFlight().isEmpty()
                 && !owner.isHoldingBack()
@@ -268,18 +288,23 @@ final class TcpTransport implements TcpSession.Owner {
         }
     }
 
+    /** Queues a request that the owner has kept, with the deadline that it has. */
+    void enqueue(PendingRequest request) {
+        waiting.add(request);
+    }
+
     long millisLeft(PendingRequest request) {
         return TimeUnit.NANOSECONDS.toMillis(request.deadlineNanos - nanoClock.getAsLong());
     }
 
     @Override
     public void onReplies(TcpSession from) {
-        if (isOutageLogged.get()) {
-            isOutageLogged.set(false);
-            PullLoop.LOGGER.log(Level.INFO, "The Walrus client has connected to " + from.address());
-        }
-        failedRounds = 0;
+        reconnector.onReplies(from);
         heardNanos = nanoClock.getAsLong();
+        if (firstAnswered != null && heardNanos - firstAnswered.calledNanos >= SLOW_REPLY_NANOS) {
+            slowReplies++;
+        }
+        firstAnswered = null;
         owner.onProgress();
         pump();
     }
@@ -299,8 +324,7 @@ final class TcpTransport implements TcpSession.Owner {
     @Override
     public void onLoginEnded(String token, EndedLogin refused) {
         login.refused(token);
-        // The random pause keeps a user's connections from logging in all at once.
-        failedRounds = 1;
+        reconnector.onLoginEnded();
         if (!owner.isHoldingBack()) {
             lastDeadlineNanos += refused.moveTo(waiting);
         }
@@ -313,19 +337,12 @@ final class TcpTransport implements TcpSession.Owner {
             stopRenewal.run();
         }
         String whyThere = why + " (" + from.address() + ")";
-        connectFailures.lost(from.address(), why);
+        reconnector.onLost(from, why);
         if (destination != null) {
-            addressIndex = destination.index();
+            reconnector.continueAt(destination);
             destination = null;
-        } else if (!from.hasHeard()) {
-            // With TLS 1.3, this is how a server refuses the client's certificate.
-            connector.reloadCertificates();
-            // A balancer or a forwarded port may stand before a server that is gone.
-            skipEndpoint();
-            failedRounds++;
-            if (failedRounds >= addresses.size()) {
-                logOutage();
-            }
+        } else if (!from.hasHeard() && reconnector.onHungUp(endpoint)) {
+            logOutage();
         }
         delivery.failAll(
                 from.inFlight(),
@@ -333,52 +350,45 @@ final class TcpTransport implements TcpSession.Owner {
                         WalrusClientException.sent(
                                 Kind.CONNECTION_LOST, request.command, whyThere, cause));
         owner.onLost();
-        failNumbered(whyThere, cause);
+        failUnsent(whyThere, cause);
         pump();
     }
 
     /**
      * Continues at another node. Nothing more is written here, and the changes in flight are
-     * awaited, so that no later request overtakes them. Reads are then repeated there. Waiting
-     * takes and idempotent appends fail as after a lost connection, which their senders resolve.
+     * awaited, so that no later request overtakes them. Reads are then repeated there. Idempotent
+     * appends fail as after a lost connection, which their producers resolve. So do the requests of
+     * workers that are still unanswered after the grace period.
      */
-    void moveTo(Endpoint other) {
-        if (session != null) {
-            destination = other;
-            pump();
+    void moveTo(Endpoint other, long graceMillis) {
+        if (session == null) {
+            return;
         }
+        long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(graceMillis);
+        if (destination == null || endNanos - graceEndNanos < 0) {
+            graceEndNanos = endNanos;
+        }
+        destination = other;
+        askForATurn();
     }
 
     private void leaveIfSettled() {
         Deque<PendingRequest> inFlight = session.inFlight();
-        if (inFlight.stream().anyMatch(request -> mustBeAwaited(request.command))) {
+        boolean awaitsWork = graceEndNanos - System.nanoTime() > 0;
+        if (inFlight.stream()
+                .anyMatch(
+                        request -> request.isWork() ? awaitsWork : request.isUnnumberedChange())) {
             return;
         }
         if (!owner.isHoldingBack()) {
-            putBack(inFlight.stream().filter(TcpTransport::isRead).toList());
-            inFlight.removeIf(TcpTransport::isRead);
+            putBack(inFlight.stream().filter(PendingRequest::isRead).toList());
+            inFlight.removeIf(PendingRequest::isRead);
         }
-        session.abandon("the node is cut off from its cluster or does not respond", null);
-    }
-
-    private static boolean mustBeAwaited(Command command) {
-        return command.verb().effect() != Verb.Effect.NONE
-                && command.waitMillis() == 0
-                && !isNumbered(command.unpinned());
-    }
-
-    private static boolean isRead(PendingRequest request) {
-        Verb verb = request.command.verb();
-        return verb.effect() == Verb.Effect.NONE && verb.access() != Verb.Access.EVERYBODY;
+        session.abandon("the node is sick, slow or cut off from its cluster", null);
     }
 
     private void putBack(List<PendingRequest> requests) {
         lastDeadlineNanos += PendingRequest.putBack(new ArrayDeque<>(requests), waiting);
-    }
-
-    private void skipEndpoint() {
-        hosts.tryLast(endpoint.resolved());
-        addressIndex = (endpoint.index() + 1) % addresses.size();
     }
 
     /** The end waits for an empty gate, and a refused request may just have stood in it. */
@@ -397,6 +407,7 @@ final class TcpTransport implements TcpSession.Owner {
 
     private void takeTurn() {
         turnIsComing.set(false);
+        owner.onTurn();
         takeInbox();
         pump();
     }
@@ -422,8 +433,8 @@ final class TcpTransport implements TcpSession.Owner {
             if (!owner.isThrottled() || latestRenewal.isComplete()) {
                 session.write(waiting);
             }
-        } else if (!waiting.isEmpty() && !connecting) {
-            connectSoon();
+        } else if (!waiting.isEmpty()) {
+            reconnector.connectSoon();
         }
         watchTheClock();
         if (ending && gate.isEmpty()) {
@@ -442,45 +453,29 @@ final class TcpTransport implements TcpSession.Owner {
         if (last != null) {
             last.abandon("the client is closed", null);
         }
-        connector.close().onComplete(done -> ended.tryComplete());
+        reconnector.close().onComplete(done -> ended.tryComplete());
     }
 
-    private void connectSoon() {
-        connecting = true;
-        if (failedRounds == 0) {
-            connect(0);
-        } else {
-            vertx.setTimer(pause.millis(failedRounds), timer -> connect(0));
-        }
+    @Override
+    public boolean needsConnection() {
+        return !waiting.isEmpty();
     }
 
-    private void connect(int tried) {
-        if (waiting.isEmpty()) {
-            connecting = false;
-            failedRounds = 0;
-            return;
-        }
-        SocketAddress address = addresses.get(addressIndex);
-        connector
-                .open(address, options.getServerCheck() == null ? null : this::checkServer)
-                .onComplete(
-                        opened -> onConnected(opened, address),
-                        failure -> onConnectFailed(address, failure, tried));
-    }
-
-    private void onConnected(TcpConnector.Opened opened, SocketAddress address) {
+    @Override
+    public void onConnected(TcpConnector.Opened opened, Endpoint reached) {
         if (ended.future().isComplete()) {
             opened.socket().close();
             return;
         }
-        TcpSession fresh = new TcpSession(opened, address.toString(), options, delivery, this);
-        endpoint = new Endpoint(addressIndex, opened.resolved());
+        String address = ServerAddress.parse(reached.address()).toString();
+        TcpSession fresh = new TcpSession(opened, address, options, delivery, this);
+        endpoint = reached;
         fresh.start();
-        connecting = false;
         heardNanos = nanoClock.getAsLong();
         reportedLateNanos = heardNanos;
         session = fresh;
-        owner.onConnected(connector.isSharedName());
+        owner.onConnected(reconnector.isSharedName());
+        waiting.removeIf(owner::tryBypass);
         if (options.renewsTokens()) {
             var renewal =
                     new TokenRenewal(
@@ -532,33 +527,18 @@ final class TcpTransport implements TcpSession.Owner {
         return session == null ? 0 : session.compressedBytesMax();
     }
 
-    private void onConnectFailed(SocketAddress address, Throwable failure, int tried) {
-        options.getMetrics().connectionFailed();
-        connectFailures.refused(address.toString(), failure);
-        addressIndex = (addressIndex + 1) % addresses.size();
-        Reply.Err refusal = login.replyAfter(failure);
-        if (refusal != null) {
-            onLoginRefused(refusal);
-            return;
-        }
-        if (tried + 1 < addresses.size()) {
-            connect(tried + 1);
-            return;
-        }
-        failedRounds++;
-        connecting = false;
+    @Override
+    public void onRoundFailed(@Nullable Throwable finalFailure) {
         logOutage();
-        if (options.getConnectRoundsMax() > 0 && failedRounds >= options.getConnectRoundsMax()) {
-            failedRounds = 0;
-            delivery.failAll(waiting, request -> cannotConnect(failure));
+        if (finalFailure != null) {
+            delivery.failAll(waiting, request -> reconnector.cannotConnect(finalFailure));
         }
         pump();
     }
 
     /** The waiting requests get the reason, and never run as an anonymous client's. */
-    private void onLoginRefused(Reply.Err refusal) {
-        failedRounds++;
-        connecting = false;
+    @Override
+    public void onLoginRefused(Reply.Err refusal) {
         for (PendingRequest request = waiting.poll(); request != null; request = waiting.poll()) {
             delivery.reply(request, refusal);
         }
@@ -566,41 +546,21 @@ final class TcpTransport implements TcpSession.Owner {
         pump();
     }
 
-    /**
-     * Streams, tables and transactions retry for a minute or more before they fail. Whoever limits
-     * the rounds, such as the command line, gets the failures promptly and reports them.
-     */
     private void logOutage() {
-        if (options.getConnectRoundsMax() == 0
-                && !closed.get()
-                && !isOutageLogged.getAndSet(true)) {
-            PullLoop.LOGGER.log(
-                    Level.WARNING,
-                    "The Walrus client keeps retrying, but " + cannotConnect(null).getMessage());
+        if (!closed.get()) {
+            reconnector.logOutage();
         }
     }
 
-    /** They must not pass those that were in flight. */
-    private void failNumbered(String why, Throwable cause) {
+    /** Numbered appends must not pass those that were in flight. */
+    private void failUnsent(String why, Throwable cause) {
         takeInbox();
-        waiting.removeIf(
-                request -> {
-                    boolean isNumbered = isNumbered(request.command.unpinned());
-                    if (isNumbered) {
-                        delivery.fail(
-                                request,
-                                WalrusClientException.notSent(Kind.CONNECTION_LOST, why, cause));
-                    }
-                    return isNumbered;
-                });
-        delivery.flush();
-    }
-
-    private static boolean isNumbered(Command command) {
-        return command instanceof Command.AppendNumbered
-                || (command instanceof RecordCommand.Append records && records.segment() != 0)
-                || (command instanceof RecordCommand.Conditional append && append.segment() != 0)
-                || (command instanceof BatchCommand.Append batch && batch.segment() != 0);
+        boolean failsAll = !owner.keepsUnsent();
+        Predicate<PendingRequest> fails = request -> failsAll || request.isNumbered();
+        var failed = new ArrayDeque<>(waiting.stream().filter(fails).toList());
+        waiting.removeIf(fails);
+        delivery.failAll(
+                failed, request -> WalrusClientException.notSent(Kind.CONNECTION_LOST, why, cause));
     }
 
     private void setDeadline(PendingRequest request) {
@@ -619,8 +579,29 @@ final class TcpTransport implements TcpSession.Owner {
         return options.getServerCheck().mismatch(hello);
     }
 
-    int addressIndex() {
-        return addressIndex;
+    String address() {
+        return reconnector.address();
+    }
+
+    boolean isConnected() {
+        return session != null;
+    }
+
+    /** Returns whether it is connected to a member whose address is not in its options. */
+    boolean isAtSpare() {
+        return session != null && !options.getAddresses().contains(endpoint.address());
+    }
+
+    /** Returns whether several replies were slow since it last returned true. */
+    boolean takeSlowReplies() {
+        boolean areSeveral = slowReplies >= SLOW_REPLIES_MIN;
+        slowReplies = areSeveral ? 0 : slowReplies;
+        return areSeveral;
+    }
+
+    /** Returns whether it has carried a long poll, whose reply is meant to be slow. */
+    boolean hasPolled() {
+        return hasPolled;
     }
 
     Endpoint endpoint() {
@@ -716,7 +697,8 @@ final class TcpTransport implements TcpSession.Owner {
         }
         while (isDue(waiting.peek(), now)) {
             PendingRequest request = waiting.poll();
-            delivery.fail(request, session == null ? cannotConnect(null) : notSentInTime());
+            delivery.fail(
+                    request, session == null ? reconnector.cannotConnect(null) : notSentInTime());
         }
         PendingRequest next = firstDue();
         if (next != null && (owner.isThrottled() || lateNanos(next) - now <= 0)) {
@@ -737,7 +719,7 @@ final class TcpTransport implements TcpSession.Owner {
                     request,
                     WalrusClientException.sent(Kind.TIMED_OUT, request.command, why, null));
         }
-        skipEndpoint();
+        reconnector.skip(endpoint);
         silent.abandon("an earlier request timed out", null);
     }
 
@@ -749,7 +731,7 @@ final class TcpTransport implements TcpSession.Owner {
         long now = nanoClock.getAsLong();
         long silentNanos = Math.min(now - heardNanos, now - oldest.calledNanos);
         if (silentNanos >= TimeUnit.MILLISECONDS.toNanos(millis)) {
-            skipEndpoint();
+            reconnector.skip(endpoint);
             session.abandon(
                     "no reply for " + millis + " ms, although other nodes are responding", null);
         }
@@ -757,16 +739,6 @@ final class TcpTransport implements TcpSession.Owner {
 
     private static boolean isDue(PendingRequest request, long nowNanos) {
         return request != null && request.deadlineNanos - nowNanos <= 0;
-    }
-
-    private WalrusClientException cannotConnect(Throwable cause) {
-        return WalrusClientException.notSent(
-                Kind.CANNOT_CONNECT,
-                "cannot connect to "
-                        + String.join(", ", options.getAddresses())
-                        + ": "
-                        + connectFailures,
-                cause);
     }
 
     WalrusClientException notSentInTime() {

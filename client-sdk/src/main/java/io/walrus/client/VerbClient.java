@@ -105,6 +105,7 @@ final class VerbClient implements WalrusClient {
                 new LeaderConnections(
                         transport,
                         transport::toLeader,
+                        transport.members(),
                         System::nanoTime,
                         (millis, work) ->
                                 vertx.setTimer(

@@ -51,8 +51,9 @@ import java.util.function.Function;
  * <p>A future fails with a {@link WalrusClientException}, which reports whether a retry is safe and
  * whether the request may have taken effect. Over TCP and in an embedded node, the client resends
  * appends until they time out, and each is stored only once (see {@link
- * WalrusClientOptions#isStoredOnce}). It does not resend other requests. If a name or a number is
- * invalid, the method itself throws an {@link IllegalArgumentException}.
+ * WalrusClientOptions#isStoredOnce}). If it has to change nodes, it also repeats reads,
+ * acknowledgements and waiting takes. If a name or a number is invalid, the method itself throws an
+ * {@link IllegalArgumentException}.
  *
  * <p>A name such as {@code orders@2} addresses one {@link Partition} wherever a topic is expected.
  * The plain name stands for all partitions. A {@link Place} or a topic offset belongs to one

@@ -381,18 +381,19 @@ public final class WalrusClientOptions {
     }
 
     /**
-     * Returns whether idempotent appends are sent directly to the node that leads their topic. The
-     * client opens a separate connection to the address that this node advertises ({@code
-     * --client-advertise}). If that address is unreachable, it falls back to {@link
-     * #getAddresses()}. The default is true.
+     * Returns whether appends, reads and takes are sent directly to the node that leads their
+     * partition. The client opens separate connections to the address that this node advertises
+     * ({@code --client-advertise}). If that address is unreachable or belongs to another cluster,
+     * it falls back to {@link #getAddresses()}. It also uses the advertised addresses while none of
+     * those has a node that can serve. This option applies only if appends are {@linkplain
+     * #isStoredOnce() idempotent}. The default is true.
      */
     public boolean isStraightToLeaders() {
         return straightToLeaders;
     }
 
     /**
-     * Sets whether idempotent appends are sent {@linkplain #isStraightToLeaders() directly to the
-     * leader}.
+     * Sets whether requests are sent {@linkplain #isStraightToLeaders() directly to the leader}.
      */
     public WalrusClientOptions setStraightToLeaders(boolean straightToLeaders) {
         this.straightToLeaders = straightToLeaders;

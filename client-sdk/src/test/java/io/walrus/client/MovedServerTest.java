@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -102,7 +103,7 @@ final class MovedServerTest {
     }
 
     @Test
-    void addressThatHangsUpIsTriedLast() throws IOException {
+    void addressThatHangsUpIsSkipped() throws IOException {
         vertx.createNetServer()
                 .connectHandler(socket -> socket.handler(read -> socket.close()))
                 .listen(first.actualPort(), "127.0.0.3")
@@ -110,8 +111,20 @@ final class MovedServerTest {
         dnsAnswers("127.0.0.3", "127.0.0.2");
         WalrusClient client = WalrusClient.create(vertx, options);
 
-        assertThatThrownBy(() -> nodeOf(client)).hasMessageContaining("closed the connection");
         assertThat(nodeOf(client)).isEqualTo(2);
+    }
+
+    @Test
+    void sickNodeOfANameGetsNoRequestUnlessNoOtherServes() throws IOException {
+        vertx.createNetServer()
+                .connectHandler(socket -> serve(socket, "{\"node\":3,\"sick\":true}"))
+                .listen(first.actualPort(), "127.0.0.3")
+                .await();
+        dnsAnswers("127.0.0.3", "127.0.0.1");
+        assertThat(nodeOf(WalrusClient.create(vertx, options))).isEqualTo(1);
+
+        first.close().await();
+        assertThat(nodeOf(WalrusClient.create(vertx, options))).isEqualTo(3);
     }
 
     @Test
@@ -136,8 +149,9 @@ final class MovedServerTest {
     @Test
     void waitingReaderLeavesASilentAddressForAnotherOfTheSameName() throws IOException {
         try (var serving = ScriptedServer.answering(vertx, MovedServerTest::answerWithLease)) {
+            var hasGreeted = new AtomicBoolean();
             vertx.createNetServer()
-                    .connectHandler(silent -> {})
+                    .connectHandler(socket -> greetOnce(socket, hasGreeted))
                     .listen(serving.port(), "127.0.0.3")
                     .await();
             dnsAnswers("127.0.0.3", "127.0.0.1");
@@ -147,6 +161,17 @@ final class MovedServerTest {
             assertThat(WalrusClient.create(vertx, options).send(wait).await())
                     .isEqualTo(Reply.ok());
         }
+    }
+
+    private static void greetOnce(NetSocket socket, AtomicBoolean hasGreeted) {
+        Buffer hello = Buffer.buffer();
+        ReplyWriter.append(hello, ScriptedServer.OLD_HELLO);
+        socket.handler(
+                read -> {
+                    if (!hasGreeted.getAndSet(true)) {
+                        socket.write(hello);
+                    }
+                });
     }
 
     private static Reply answerWithLease(Request request) {
@@ -199,14 +224,14 @@ final class MovedServerTest {
 
     private NetServer listen(String ip, int port, int node) {
         return vertx.createNetServer()
-                .connectHandler(socket -> serve(socket, node))
+                .connectHandler(socket -> serve(socket, "{\"node\":" + node + "}"))
                 .listen(port, ip)
                 .await();
     }
 
-    private static void serve(NetSocket socket, int node) {
+    private static void serve(NetSocket socket, String json) {
         var parser = new RequestParser(1 << 10);
-        var reply = new Reply.Json("{\"node\":" + node + "}");
+        var reply = new Reply.Json(json);
         socket.handler(
                 read -> {
                     Buffer replies = Buffer.buffer();
