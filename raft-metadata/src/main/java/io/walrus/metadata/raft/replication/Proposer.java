@@ -260,7 +260,10 @@ public final class Proposer {
             batch.forEach(flight -> retry(flight, "no leader is known"));
             return;
         }
-        batch.forEach(flight -> flight.onTheWay = true);
+        for (Flight flight : batch) {
+            flight.onTheWay = true;
+            flight.lastFailure = "the metadata leader has not answered";
+        }
         unanswered.add(batch);
         CompletableFuture<List<Outcome>> outcomes =
                 isHere

@@ -68,6 +68,7 @@ final class ProposerTest {
         assertThat(log).as("sent once, never repeated").hasSize(1);
 
         Outcome.Unknown unknown = (Outcome.Unknown) outcome;
+        assertThat(unknown.detail()).startsWith("the metadata leader has not answered");
         assertThat(published.view().outcomeOf(unknown.id())).isEmpty();
         published.publish(ClusterMetadata.EMPTY.apply(log.get(0)).next());
         assertThat(published.view().outcomeOf(unknown.id())).isPresent();
