@@ -99,7 +99,15 @@ final class ScriptedKafkaCutOffTest {
                             .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
                     assertThat(produced.currentLeader().leaderId()).isEqualTo(-1);
                     assertThat(broker.fetch()).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-                    var find = new FindCoordinatorRequestData().setKey("id").setKeyType((byte) 1);
+                    var find = new FindCoordinatorRequestData().setKey("id");
+                    var findTransaction = find.duplicate().setKeyType((byte) 1);
+                    assertThat(
+                                    broker.ask(
+                                                    findTransaction,
+                                                    3,
+                                                    FindCoordinatorResponseData.class)
+                                            .nodeId())
+                            .isNotIn(broker.id, -1);
                     assertThat(
                                     List.of(
                                             broker.ask(find, 3, FindCoordinatorResponseData.class)

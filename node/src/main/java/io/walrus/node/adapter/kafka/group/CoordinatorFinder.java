@@ -53,8 +53,7 @@ final class CoordinatorFinder {
     CompletionStage<FindCoordinatorResponseData> find(KafkaRequest request) {
         var data = request.data(FindCoordinatorRequestData.class);
         if (services.isCutOff(request)) {
-            return CompletableFuture.completedStage(
-                    answer(request, key -> unavailable(BrokerState.CUT_OFF_MESSAGE)));
+            return CompletableFuture.completedStage(answer(request, key -> referral(request)));
         }
         if (data.keyType() == CoordinatorType.TRANSACTION.id()) {
             return findForTransactions(request);
@@ -82,6 +81,15 @@ final class CoordinatorFinder {
                                             coordinator(
                                                     view, brokers, CoordinatorTopic.indexOf(key)));
                         });
+    }
+
+    /** A cut-off node knows no coordinator, but any other broker can serve a transactional id. */
+    private Coordinator referral(KafkaRequest request) {
+        if (!asksFor(request, CoordinatorType.TRANSACTION)) {
+            return unavailable(BrokerState.CUT_OFF_MESSAGE);
+        }
+        ClusterMetadata view = services.metadata().view();
+        return at(services.brokers(request).listing(view, false).leaders().get(0));
     }
 
     /**
