@@ -4,6 +4,7 @@ import static io.walrus.it.simulation.Script.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.protocol.GroupCommand;
 import java.util.List;
 import java.util.Optional;
@@ -184,6 +185,30 @@ final class ScriptedKafkaCutOffTest {
     }
 
     @Test
+    void disconnectsAProducerThatWaitsAtItsOwnCoordinator() {
+        run(
+                broker -> {
+                    broker.beginTransaction();
+                    String id =
+                            Stream.of("a", "b", "c")
+                                    .filter(broker::coordinates)
+                                    .findFirst()
+                                    .orElseThrow();
+                    var init = new KafkaTransactionRequests(id, "").init(60_000);
+                    assertThat(broker.ask(init, 4, InitProducerIdResponseData.class).errorCode())
+                            .isZero();
+                    KafkaLink link = broker.connect();
+                    broker.cutOff();
+
+                    var unused = link.send(init, 4, InitProducerIdResponseData.class);
+                    // The link's own timeout is a little longer.
+                    time.runFor(Node.RPC_MILLIS + 900);
+
+                    assertThat(link.isOpen()).isFalse();
+                });
+    }
+
+    @Test
     void refersNewClientsToTheOtherNodesEvenIfTheirTopicIsMissing() {
         run(
                 broker -> {
@@ -287,6 +312,11 @@ final class ScriptedKafkaCutOffTest {
         void cutOff() {
             network().impairFrom(id, new Network.Fault.Blocked());
             network().impairTo(id, new Network.Fault.Blocked());
+        }
+
+        boolean coordinates(String transactionalId) {
+            int index = CoordinatorTopic.indexOf(transactionalId);
+            return script.cluster.leaderOf(CoordinatorTopic.TRANSACTIONS.nameOf(index)).id == id;
         }
 
         KafkaLink connect() {

@@ -89,6 +89,7 @@ final class KafkaConnection implements FrameReader.Owner {
     private final StoreWaits storeWaits = new StoreWaits(this::scheduleTurn);
     private boolean isProducing;
     private boolean isChangingTransaction;
+    private long changeStartedNanos;
     private long inFlightBytes;
     private long unsentBytes;
 
@@ -282,6 +283,9 @@ final class KafkaConnection implements FrameReader.Owner {
         started.add(exchange);
         isProducing = frame.isProduce();
         isChangingTransaction = frame.changesTransaction();
+        if (isChangingTransaction) {
+            changeStartedNanos = shared.clock().nanoTime();
+        }
         runner.run(
                 frame,
                 replies,
@@ -432,18 +436,24 @@ final class KafkaConnection implements FrameReader.Owner {
         }
     }
 
-    /**
-     * A change of a transaction is always awaited, which the node's own timeout limits. Otherwise,
-     * it could be forwarded after the producer has continued elsewhere, and end the next
-     * transaction or fence the producer.
-     */
     private void checkEviction(long now) {
         String listener = authentication.gate().login().origin().listener();
         eviction.observe(shared.stateOnListener().apply(listener), now);
-        boolean mayClose = started.isEmpty() || (eviction.isOverdue() && !isChangingTransaction);
+        boolean mayClose =
+                started.isEmpty() || (eviction.isOverdue() && !mayForwardTransactionChange(now));
         if (eviction.isDue() && mayClose && unsentBytes == 0) {
             abort(eviction.reason());
         }
+    }
+
+    /**
+     * A change that is forwarded after its producer has continued elsewhere could end the next
+     * transaction, or fence the producer. A change that outlasts the timeout is at this node's own
+     * coordinator, where it may wait for as long as the fault lasts.
+     */
+    private boolean mayForwardTransactionChange(long now) {
+        return isChangingTransaction
+                && !isOver(changeStartedNanos, shared.rpcTimeoutMillis() + LINGER_MILLIS, now);
     }
 
     private @Nullable String lateness(long now) {

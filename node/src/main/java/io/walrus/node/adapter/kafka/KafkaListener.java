@@ -137,6 +137,7 @@ public final class KafkaListener implements KafkaFrontEnd {
                         new ApiTable(apis, () -> node.metadata().view().featureLevel()),
                         node.metadata()::view,
                         options.connections(),
+                        options.rpcTimeoutMillis(),
                         node.memory(),
                         node.access(),
                         node.quotas(),

@@ -34,6 +34,7 @@ final class KafkaVerticle extends VerticleBase {
             ApiTable apis,
             Supplier<ClusterMetadata> view,
             ProtocolOptions options,
+            long rpcTimeoutMillis,
             NodeMemory memory,
             AccessControl access,
             Quotas quotas,

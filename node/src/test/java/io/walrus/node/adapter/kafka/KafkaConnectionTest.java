@@ -611,6 +611,7 @@ class KafkaConnectionTest {
                                 apis,
                                 () -> ClusterMetadata.EMPTY,
                                 options,
+                                LIMIT_MILLIS,
                                 memory,
                                 AccessControl.of(() -> rules),
                                 quotas,
