@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.HealthCode;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -118,9 +120,14 @@ final class ScriptedSlowDiskTest {
                 script -> {
                     Machine slow = drainLeader(script, 300);
                     script.clients.insist(new Command.Register("later"));
-                    assertThat(state(script).topic("later").orElseThrow().lastSegment().replicas())
-                            .hasSize(3)
-                            .endsWith(slow.id);
+                    script.cluster.levels.upgrade(FeatureLevel.NEWEST);
+                    script.clients.insist(new RecordCommand.Partitions("later", 2));
+                    assertThat(state(script).topics().values())
+                            .filteredOn(partition -> partition.topicName().equals("later"))
+                            .hasSize(2)
+                            .allMatch(
+                                    partition ->
+                                            partition.lastSegment().replicas().contains(slow.id));
                     time.runFor(HANDOVER_MILLIS);
 
                     for (Node node : script.cluster.serving()) {

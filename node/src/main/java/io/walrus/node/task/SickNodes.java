@@ -74,10 +74,12 @@ public final class SickNodes {
         byNode.compute(node, (same, before) -> finding.orElse(null));
     }
 
+    /** Like {@link #record}, without evidence. */
     public void set(int node, Optional<Sickness> sickness) {
         record(node, sickness.map(one -> new Finding(one, "", false)));
     }
 
+    /** Like {@link #recordOwn}, without evidence. */
     public void setOwn(int self, Optional<Sickness> sickness) {
         recordOwn(self, sickness.map(one -> new Finding(one, "", false)));
     }

@@ -6,6 +6,8 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.observe.health.FakeNodeStatus;
+import io.walrus.node.task.Sickness;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +38,14 @@ class NodeHealthTest {
     void aNodeWithoutALeaseIsNotReady() {
         node.leaseNanosLeft = 0;
         assertThat(NodeHealth.of(node).sentence()).contains("no lease");
+    }
+
+    @Test
+    void brokenLinkMakesANodeUnreadyButSlownessDoesNot() {
+        for (Sickness sickness : Sickness.values()) {
+            node.sickNodes().setOwn(1, Optional.of(sickness));
+            assertThat(NodeHealth.of(node).ready()).isEqualTo(sickness != Sickness.LINK_BROKEN);
+        }
     }
 
     @Test
