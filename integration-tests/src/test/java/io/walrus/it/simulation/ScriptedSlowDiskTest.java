@@ -96,10 +96,13 @@ final class ScriptedSlowDiskTest {
                 script -> {
                     script.clients.insist(new Command.Register("alone"));
                     script.clients.insist(new Command.Replicas("alone", 1));
+                    script.clients.insist(new Command.Append("alone", Buffer.buffer("first")));
                     script.clients.insist(new Command.Roll("alone"));
                     time.runFor(500);
                     Machine slow = script.cluster.leaderOf("alone");
-                    time.runFor(5_000);
+                    assertThat(state(script).topic("alone").orElseThrow().lastSegment().replicas())
+                            .hasSize(1);
+                    time.runFor(30_000);
                     nodeOf(slow).setSyncMillis(300);
                     for (int millis = 0; millis < HANDOVER_MILLIS; millis += 500) {
                         nodeOf(slow)

@@ -212,6 +212,15 @@ public final class PeerLinks {
         loops = List.copyOf(eventLoops);
     }
 
+    /** Completes when each of those event loops has run a task, which shows how far they lag. */
+    public CompletionStage<Void> awaitEventLoops() {
+        var turns = new ArrayList<Future<Void>>();
+        for (Context loop : loops) {
+            turns.add(Future.future(turn -> loop.runOnContext(now -> turn.complete())));
+        }
+        return Future.all(turns).<Void>mapEmpty().toCompletionStage();
+    }
+
     /** Asks for what a replica has, or has it copied; no entries wait behind that. Likewise. */
     public CompletionStage<Reply> askReplica(NodeMetadata node, Command.OnTopic command) {
         return send(pool.forReplicas(node, command.topic(), false), command).toCompletionStage();

@@ -198,7 +198,8 @@ public final class Drain implements MaintainedPart {
         isForFault = drains;
         isTransferring = false;
         if (drains) {
-            String why = store.sickNodes().own().map(Sickness::phrase).orElse("cannot write");
+            String why =
+                    store.sickNodes().findingOf(self).map(Drain::describe).orElse("cannot write");
             LOG.log(Level.WARNING, "This node " + why + ", so it hands its topics to other nodes");
             metadata.drain().thenRun(this::transferIfDrained);
             if (store.sickNodes().own().isPresent()) {
@@ -234,6 +235,10 @@ public final class Drain implements MaintainedPart {
                         .ifPresent(next -> transfer.handOver(led, next));
             }
         }
+    }
+
+    private static String describe(Finding found) {
+        return "%s (%s)".formatted(found.sickness().phrase(), found.detail());
     }
 
     private static int quorumOf(int replicas) {

@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
@@ -61,6 +62,7 @@ public final class LinkMonitor implements MaintainedPart {
     private final ProbedLinks links;
     private final LocalDelays delays;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean isAwaitingLoops = new AtomicBoolean();
     private final LinkReports reports = new LinkReports();
 
     private Map<Integer, LinkReport> current = Map.of();
@@ -142,7 +144,17 @@ public final class LinkMonitor implements MaintainedPart {
 
     private boolean probeWhileAlert() {
         probed().stream().filter(this::isReporting).forEach(link -> probe(link, PING));
+        if (isAwaitingLoops.compareAndSet(false, true)) {
+            long sinceMillis = nowMillis();
+            Stages.onSuccess(peers.awaitEventLoops(), done -> noteLoops(sinceMillis));
+        }
         return noteTick();
+    }
+
+    /** The event loops that answer probes may be overloaded while the timer is punctual. */
+    private synchronized void noteLoops(long sinceMillis) {
+        delays.paused(sinceMillis, nowMillis());
+        isAwaitingLoops.set(false);
     }
 
     /** Returns whether to probe more often. */

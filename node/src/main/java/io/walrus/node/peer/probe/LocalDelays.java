@@ -19,8 +19,11 @@ final class LocalDelays {
     /** Longer than an episode of late replies outlasts its cause. */
     private static final long BUSY_MILLIS = 3_000;
 
-    private static final long PAUSE_MILLIS_MIN = 70;
-    private static final long PAUSED_MILLIS_MAX = 400;
+    private static final long PAUSE_MILLIS_MIN = 30;
+    private static final long PAUSED_MILLIS_MAX = 250;
+
+    /** Running for this long makes up for a millisecond of pauses, such as garbage collections. */
+    private static final long RUNNING_MILLIS_PER_PAUSED = 10;
 
     private long heardMillis;
     private long reconnectedMillis;
@@ -50,16 +53,23 @@ final class LocalDelays {
 
     /** Records that a timer has fired, and when the next one will at the latest. */
     void ticked(long nowMillis, long nextMillis) {
-        long lateMillis = nowMillis - dueMillis;
-        if (lateMillis >= PAUSE_MILLIS_MIN) {
-            pausedMillis =
-                    lateMillis + (dueMillis - lastPauseMillis < BUSY_MILLIS ? pausedMillis : 0);
-            lastPauseMillis = nowMillis;
-            if (pausedMillis > PAUSED_MILLIS_MAX) {
-                busyUntilMillis = nowMillis + BUSY_MILLIS;
-            }
-        }
+        paused(dueMillis, nowMillis);
         dueMillis = nextMillis;
+    }
+
+    /** Records that a thread was late. Pauses of several threads at the same time count once. */
+    void paused(long sinceMillis, long nowMillis) {
+        if (nowMillis - sinceMillis < PAUSE_MILLIS_MIN) {
+            return;
+        }
+        long startMillis = Math.max(sinceMillis, lastPauseMillis);
+        long madeUpMillis = (startMillis - lastPauseMillis) / RUNNING_MILLIS_PER_PAUSED;
+        pausedMillis = Math.max(0, pausedMillis - madeUpMillis) + nowMillis - startMillis;
+        lastPauseMillis = nowMillis;
+        if (pausedMillis > PAUSED_MILLIS_MAX) {
+            pausedMillis = PAUSED_MILLIS_MAX;
+            busyUntilMillis = nowMillis + BUSY_MILLIS;
+        }
     }
 
     /** Records the total that this node has appended so far. */

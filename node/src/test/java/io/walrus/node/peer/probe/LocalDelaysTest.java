@@ -19,6 +19,23 @@ final class LocalDelaysTest {
     }
 
     @Test
+    void regularGarbageCollectionsDoNotMakeANodeBusy() {
+        for (long now = 1_000; now < 60_000; now += 1_000) {
+            delays.paused(now - 80, now);
+            delays.paused(now - 70, now);
+            assertThat(delays.isBusy(now)).isFalse();
+        }
+    }
+
+    @Test
+    void manyShortPausesOfAStarvedNodeMakeItBusy() {
+        for (long now = 100; now <= 1_000; now += 100) {
+            delays.paused(now - 40, now);
+        }
+        assertThat(delays.isBusy(1_000)).isTrue();
+    }
+
+    @Test
     void highThroughputMakesANodeBusy() {
         delays.appended(1 << 20, 500);
         assertThat(delays.isBusy(500)).isFalse();
