@@ -287,8 +287,18 @@ final class ScriptedKafkaCutOffTest {
                 MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[] {'v'})));
     }
 
-    private static ProduceResponseData.PartitionProduceResponse resultOf(
-            ProduceResponseData reply) {
+    static FetchRequestData fetchFromStart() {
+        var wanted = new FetchRequestData.FetchPartition().setPartitionMaxBytes(1 << 20);
+        var request = new FetchRequestData().setMinBytes(1).setMaxWaitMs(500);
+        request.topics()
+                .add(
+                        new FetchRequestData.FetchTopic()
+                                .setTopic(TOPIC)
+                                .setPartitions(List.of(wanted)));
+        return request;
+    }
+
+    static ProduceResponseData.PartitionProduceResponse resultOf(ProduceResponseData reply) {
         return reply.responses().iterator().next().partitionResponses().get(0);
     }
 
@@ -335,14 +345,7 @@ final class ScriptedKafkaCutOffTest {
         }
 
         Errors fetch() {
-            var wanted = new FetchRequestData.FetchPartition().setPartitionMaxBytes(1_000);
-            var request = new FetchRequestData().setMinBytes(1).setMaxWaitMs(500);
-            request.topics()
-                    .add(
-                            new FetchRequestData.FetchTopic()
-                                    .setTopic(TOPIC)
-                                    .setPartitions(List.of(wanted)));
-            var reply = ask(request, 12, FetchResponseData.class);
+            var reply = ask(fetchFromStart(), 12, FetchResponseData.class);
             return Errors.forCode(reply.responses().get(0).partitions().get(0).errorCode());
         }
 

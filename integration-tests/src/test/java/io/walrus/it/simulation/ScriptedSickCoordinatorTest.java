@@ -11,7 +11,6 @@ import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -21,6 +20,7 @@ import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.EndTxnResponseData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
@@ -28,6 +28,7 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -152,7 +153,7 @@ final class ScriptedSickCoordinatorTest {
     }
 
     @Test
-    void nodeWithSlowLinksAnswersEveryBatchThatItHasForwardedBeforeItCloses() {
+    void nodeWithSlowLinksRefusesBatchesAndFinishesOnlyTheRunningRequest() {
         run(
                 (script, sick) -> {
                     var ports = new KafkaPorts(script.cluster);
@@ -161,23 +162,21 @@ final class ScriptedSickCoordinatorTest {
                     awaitRecovery(script, () -> {});
 
                     KafkaLink link = ports.connect(sick.id).withLongTimeout();
-                    var replies = new ArrayList<Future<Optional<ProduceResponseData>>>();
-                    for (int batch = 0; batch < 15; batch++) {
-                        replies.add(
-                                link.send(
-                                        ScriptedKafkaCutOffTest.batch(),
-                                        12,
-                                        ProduceResponseData.class));
-                        time.runFor(300);
-                    }
+                    var batch = ScriptedKafkaCutOffTest.batch();
+                    var refused = link.send(batch, 12, ProduceResponseData.class);
+                    var longFetch =
+                            ScriptedKafkaCutOffTest.fetchFromStart()
+                                    .setMinBytes(1 << 20)
+                                    .setMaxWaitMs(2_000);
+                    var running = link.send(longFetch, 12, FetchResponseData.class);
+                    var queued = link.send(batch, 12, ProduceResponseData.class);
 
-                    assertThat(link.isOpen()).isFalse();
-                    assertThat(replies)
-                            .filteredOn(reply -> reply.result().isPresent())
-                            .isNotEmpty()
-                            .hasSize(
-                                    Collections.frequency(
-                                            script.read(script.replicas().get(0)), "v"));
+                    assertThat(script.clients.await(queued)).isEmpty();
+                    assertThat(running.result()).isPresent();
+                    assertThat(
+                                    ScriptedKafkaCutOffTest.resultOf(refused.result().orElseThrow())
+                                            .errorCode())
+                            .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
                 });
     }
 

@@ -11,7 +11,7 @@ public enum BrokerState {
     /** It is drained because of a slow disk. It omits itself from metadata, but still forwards. */
     UNLISTED,
 
-    /** It is drained because of its links. It also closes its connections. */
+    /** It is drained because of its links. It also refuses batches, and closes its connections. */
     AVOIDED,
 
     /**
@@ -21,8 +21,8 @@ public enum BrokerState {
      */
     CUT_OFF;
 
-    public static final String CUT_OFF_MESSAGE =
-            "this node has lost its lease, and may be cut off from its cluster; try another broker";
+    public static final String REFUSAL =
+            "this node has no lease, or a faulty link to other nodes; try another broker";
 
     /** An ordinary election interrupts the leases for less than this. */
     private static final long LEASELESS_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);

@@ -238,8 +238,9 @@ final class Produce {
             throw Errors.INVALID_RECORD.exception("expected a record batch, found none");
         }
         ProduceRequest.validateRecords(request.version(), records);
-        if (partitions.isCutOff()) {
-            throw Errors.NOT_LEADER_OR_FOLLOWER.exception(BrokerState.CUT_OFF_MESSAGE);
+        // After a disconnect alone, librdkafka may return without refreshing its metadata.
+        if (services.state(request).evictsClients()) {
+            throw Errors.NOT_LEADER_OR_FOLLOWER.exception(BrokerState.REFUSAL);
         }
         if (request.data(ProduceRequestData.class).acks() == -1) {
             InSyncReplicas.require(partition, services);

@@ -86,7 +86,7 @@ final class CoordinatorFinder {
     /** A cut-off node knows no coordinator, but any other broker can serve a transactional id. */
     private Coordinator referral(KafkaRequest request) {
         if (!asksFor(request, CoordinatorType.TRANSACTION)) {
-            return unavailable(BrokerState.CUT_OFF_MESSAGE);
+            return unavailable(BrokerState.REFUSAL);
         }
         ClusterMetadata view = services.metadata().view();
         return at(services.brokers(request).listing(view, false).leaders().get(0));
