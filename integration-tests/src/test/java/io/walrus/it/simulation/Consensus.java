@@ -268,8 +268,22 @@ final class Consensus {
                         });
     }
 
+    /** Sends a reply for which the leader must first hear from a majority. */
+    void replyAfterQuorum(Member leader, Member to, Runnable arrived) {
+        Runnable reply = () -> network.reply(leader.process, to.process, arrived);
+        long nanos = quorumDelayNanos(leader);
+        if (nanos == 0) {
+            reply.run();
+        } else {
+            leader.process.afterNanos(nanos, reply);
+        }
+    }
+
     /** The time that slow and lossy links add until a majority has answered the leader. */
     private long quorumDelayNanos(Member leader) {
+        if (!network.isImpaired()) {
+            return 0;
+        }
         int id = leader.process.id;
         return running.values().stream()
                 .filter(member -> votes(member) && network.connects(id, member.process.id))

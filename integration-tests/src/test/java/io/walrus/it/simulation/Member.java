@@ -10,11 +10,14 @@ import io.walrus.metadata.Proposal;
 import io.walrus.metadata.ProposalId;
 import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.ViewChange;
+import io.walrus.metadata.lease.LateHeartbeats;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.lease.LeaseTerms;
 import io.walrus.metadata.lease.Standstill;
 import io.walrus.metadata.raft.membership.DrainRequest;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -43,6 +46,10 @@ final class Member implements MetadataService {
     private ClusterMetadata view = ClusterMetadata.EMPTY;
     private final DrainRequest drainRequest;
     private final Standstill standstill = new Standstill();
+    private final LateHeartbeats late = new LateHeartbeats();
+
+    /** The lease deadlines of the heartbeats in flight. */
+    private final Deque<Long> unanswered = new ArrayDeque<>();
 
     /**
      * The newest version that this member has heard of. Its view lacks it while its log is stuck.
@@ -295,7 +302,13 @@ final class Member implements MetadataService {
     void sendHeartbeat() {
         drainRequest.tick();
         long deadlineNanos = Consensus.TERMS.holderDeadlineNanos(process.nanoTime());
-        boolean wantsLease = !standstill.tick(view.version(), committedVersion);
+        boolean wantsLease =
+                !standstill.tick(view.version(), committedVersion) && !late.areTooMany();
+        while (!unanswered.isEmpty()
+                && LeaseTerms.isReached(unanswered.element(), process.nanoTime())) {
+            late.ended(unanswered.remove(), process.nanoTime());
+        }
+        reachableLeader().ifPresent(leader -> unanswered.add(deadlineNanos));
         consensus
                 .leader()
                 .ifPresent(
@@ -309,15 +322,14 @@ final class Member implements MetadataService {
     private void answerHeartbeat(Member leader, boolean wantsLease, long deadlineNanos) {
         consensus
                 .renew(leader, holder, wantsLease)
-                .ifPresent(
-                        renewal ->
-                                network.reply(
-                                        leader.process,
-                                        process,
-                                        () -> renewed(renewal, deadlineNanos)));
+                .<Runnable>map(renewal -> () -> renewed(renewal, deadlineNanos))
+                .ifPresent(arrived -> consensus.replyAfterQuorum(leader, this, arrived));
     }
 
     private void renewed(Consensus.Renewal renewal, long deadlineNanos) {
+        if (unanswered.remove(deadlineNanos)) {
+            late.ended(deadlineNanos, process.nanoTime());
+        }
         live = renewal.live();
         store(renewal.version(), () -> extendLease(renewal, deadlineNanos));
     }

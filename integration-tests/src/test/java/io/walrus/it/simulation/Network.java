@@ -122,6 +122,10 @@ final class Network {
         }
     }
 
+    boolean isImpaired() {
+        return !faults.isEmpty();
+    }
+
     /** Whether a Raft request from one node to another gets a reply. */
     boolean connects(int one, int other) {
         return !isCut[one][other] && !isCut[other][one] && !blocksRaft(one, other);
@@ -151,9 +155,10 @@ final class Network {
 
     private void sendRaft(int from, NodeProcess to, int opener, Runnable arrived) {
         var link = new Link(Port.RAFT, from, to.id);
+        int acceptor = opener == from ? to.id : from;
         Runnable deliver =
                 () -> {
-                    if (!isCut[from][to.id] && !blocks(link, opener)) {
+                    if (!isCut[from][to.id] && !blocksRaft(opener, acceptor)) {
                         to.run(arrived);
                     }
                 };

@@ -36,6 +36,28 @@ final class ScriptedSickReplicaTest {
         askWithoutReplica(0, new UsageCommand(TOPIC));
     }
 
+    @Test
+    void nodeWhoseLeasesArriveTooLateGetsNoSegments() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    Machine sick = script.cluster.machine(2);
+                    var slow = new Network.Fault.Slow(6_000);
+                    script.cluster.network.impairTo(sick.id, slow, Network.Port.RAFT);
+                    script.cluster.network.impairFrom(sick.id, slow, Network.Port.RAFT);
+
+                    time.runFor(15_000);
+
+                    assertThat(script.cluster.consensus.leader().orElseThrow().live())
+                            .doesNotContain(sick.id);
+                    assertThat(DiskFaults.ledBy(script.cluster, sick)).isEmpty();
+                    script.append(List.of("b"));
+                    script.cluster.network.heal();
+                    new Convergence(script.cluster).await();
+                });
+    }
+
     private static Command idempotentAppend(int sequence) {
         return new RecordProducer.Batch("p", 1, sequence, 1).request(TOPIC);
     }
@@ -49,8 +71,11 @@ final class ScriptedSickReplicaTest {
                     script.cluster.levels.upgrade(FeatureLevel.NEWEST);
                     script.clients.insist(idempotentAppend(0));
                     List<Machine> replicas = script.replicas();
-                    script.clients.insist(new Command.Roll(TOPIC));
-                    script.append(List.of("c"));
+                    // The leaders take turns, so the fourth has no copy of the first segment.
+                    for (int left = replicas.size(); left > 0; left--) {
+                        script.clients.insist(new Command.Roll(TOPIC));
+                        script.append(List.of("later"));
+                    }
                     LinkFault.isolation(script.cluster, replicas.get(position).id)
                             .begin(script.cluster.network);
                     time.runFor(4_000);

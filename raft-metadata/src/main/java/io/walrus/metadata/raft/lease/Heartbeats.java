@@ -97,6 +97,8 @@ public final class Heartbeats {
                                                 "alive",
                                                 PortMessages.HeartbeatReply.class,
                                                 reply.body()));
+                            } else {
+                                lease.ended(sentNanos);
                             }
                         },
                         executor);

@@ -1,5 +1,6 @@
 package io.walrus.metadata.raft.lease;
 
+import io.walrus.metadata.lease.LateHeartbeats;
 import io.walrus.metadata.lease.LeaseTerms;
 import io.walrus.metadata.lease.Standstill;
 import io.walrus.metadata.raft.replication.PublishedView;
@@ -24,6 +25,7 @@ public final class LeaseKeeper {
     private volatile long deadlineNanos;
     private volatile PortMessages.GroupStatus standing = PortMessages.GroupStatus.UNKNOWN;
     private final Standstill standstill = new Standstill();
+    private final LateHeartbeats late = new LateHeartbeats();
     private long requiredVersion;
     private boolean wasAnswered;
     private boolean isStuck;
@@ -50,6 +52,7 @@ public final class LeaseKeeper {
     void answered(long sentNanos, PortMessages.HeartbeatReply reply) {
         standing = reply.standing();
         wasAnswered = true;
+        ended(sentNanos);
         if (reply.granted()) {
             requiredVersion = reply.requiredVersion();
             long granted = terms.holderDeadlineNanos(sentNanos);
@@ -57,12 +60,28 @@ public final class LeaseKeeper {
         }
     }
 
+    /** Records the end of the heartbeat that was sent at that time, with or without an answer. */
+    void ended(long sentNanos) {
+        boolean wereTooMany = late.areTooMany();
+        late.ended(terms.holderDeadlineNanos(sentNanos), clock.getAsLong());
+        if (late.areTooMany() && !wereTooMany) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "The metadata leader does not answer in time, so this node gives up its lease"
+                            + " until it does. Check the network between their Raft ports");
+        }
+    }
+
     /**
-     * Returns whether the next heartbeat should ask for a lease. A node whose view is stuck cannot
-     * use one, and asking for it would keep other nodes from taking over its segments. Call it once
-     * per heartbeat period.
+     * Returns whether the next heartbeat should ask for a lease. A node whose view is stuck, or
+     * whose heartbeats are late, cannot use one, and asking for it would keep other nodes from
+     * taking over its segments. Call it once per heartbeat period.
      */
     boolean wantsLease() {
+        return keepsUp() && !late.areTooMany();
+    }
+
+    private boolean keepsUp() {
         if (!wasAnswered) {
             // During an election or a partition, the view cannot advance even on a good disk.
             return !isStuck;

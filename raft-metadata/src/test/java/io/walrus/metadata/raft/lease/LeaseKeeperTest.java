@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand.Barrier;
+import io.walrus.metadata.lease.LateHeartbeats;
 import io.walrus.metadata.lease.LeaseTerms;
 import io.walrus.metadata.lease.Standstill;
 import io.walrus.metadata.raft.replication.PublishedView;
@@ -59,6 +60,19 @@ final class LeaseKeeperTest {
 
         published.publish(ClusterMetadata.EMPTY.apply(new Barrier()).next());
         assertThat(lease.wantsLease()).as("it is still behind, but advances").isTrue();
+    }
+
+    @Test
+    void asksForNoLeaseWhileLeasesExpireBeforeTheyArrive() {
+        for (int late = 0; late < LateHeartbeats.IN_A_ROW_MAX; late += 2) {
+            assertThat(lease.wantsLease()).isTrue();
+            lease.answered(nowNanos - 900 * MILLI, reply(true, 0));
+            lease.ended(nowNanos - 1_000 * MILLI);
+        }
+        assertThat(lease.wantsLease()).isFalse();
+
+        lease.answered(nowNanos - 899 * MILLI, reply(false, 0));
+        assertThat(lease.wantsLease()).isTrue();
     }
 
     @Test
