@@ -18,6 +18,9 @@ final class Faults {
     /** Long enough for a failover, and for every follower to catch up. */
     private static final int CALM_MILLIS = 3_000;
 
+    /** Long enough for a sick node to be drained. */
+    private static final int SICK_MILLIS_MAX = 30_000;
+
     private final Cluster cluster;
     private final Timeline time;
     private final Machine bad;
@@ -69,6 +72,14 @@ final class Faults {
                 });
     }
 
+    /** Adds slow disks and partial links. One begins early, so that other faults meet its drain. */
+    void addSickNodes() {
+        List<Runnable> faults = List.of(this::slowDisk, this::impairLinks, this::impairLinks);
+        choices.addAll(faults);
+        time.oneOf(faults).run();
+        time.runFor(time.between(0, 8_000));
+    }
+
     /** Runs the cluster under faults for about that long, and then heals them all. */
     void runFor(long millis) {
         inject(millis);
@@ -98,6 +109,7 @@ final class Faults {
         cluster.network.heal();
         for (Machine machine : cluster.machines) {
             DiskFaults.repair(machine);
+            DiskFaults.slowDown(machine, 0);
             machine.running().ifPresent(node -> node.process().resume());
             if (machine.running().filter(membership::isLeaving).isPresent()) {
                 machine.kill();
@@ -192,6 +204,20 @@ final class Faults {
         time.note("FAULT: messages from %d take up to %d ms".formatted(from, millisMax));
         cluster.machines.forEach(to -> cluster.network.slow(from, to.id, millisMax));
         later(5_000, () -> cluster.machines.forEach(to -> cluster.network.slow(from, to.id, 0)));
+    }
+
+    private void impairLinks() {
+        LinkFault fault = LinkFault.draw(cluster, cluster.anyMachine().id, time.chance(0.5));
+        fault.begin(cluster.network);
+        later(SICK_MILLIS_MAX, () -> fault.end(cluster.network));
+    }
+
+    private void slowDisk() {
+        Machine machine = cluster.anyMachine();
+        int millis = time.oneOf(List.of(150, 500, 2_000));
+        machine.note("FAULT: syncs take %d ms".formatted(millis));
+        DiskFaults.slowDown(machine, millis);
+        later(SICK_MILLIS_MAX, () -> DiskFaults.slowDown(machine, 0));
     }
 
     private void setClock() {

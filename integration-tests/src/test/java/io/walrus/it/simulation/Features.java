@@ -34,7 +34,9 @@ record Features(Set<Feature> drawn) {
         DELAYS(0.2),
         HOLES(0.2),
         USERS(0.15),
-        SCRUBS(0.2);
+        SCRUBS(0.2),
+        /** The faults include slow disks and partial links. */
+        SICK_NODES(0.45);
 
         private final double chance;
 

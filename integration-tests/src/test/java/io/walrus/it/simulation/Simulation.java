@@ -184,6 +184,9 @@ final class Simulation {
 
     private void injectFaults() {
         var faults = new Faults(cluster);
+        if (features.has(Feature.SICK_NODES)) {
+            faults.addSickNodes();
+        }
         if (features.has(Feature.OLDER_COPIES)) {
             faults.runWithOlderCopy(FAULT_MILLIS);
         } else {
