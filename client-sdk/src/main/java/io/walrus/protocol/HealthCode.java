@@ -91,7 +91,7 @@ public enum HealthCode {
             "Check the disk, or replace the node"),
     LINK_BROKEN(
             Severity.FAULT,
-            "Node {node} is drained, because a link between it and other nodes is broken",
+            "Node {node} is drained, because a link between it and other nodes is broken or loses many packets",
             "Check the network and the firewalls in both directions; the node leads again once the link works"),
     NO_LEASE(
             Severity.FAULT,
