@@ -6,15 +6,20 @@ import java.util.List;
 /** Three servers of one product, which sync each entry and have their default timeouts. */
 interface Cluster {
     Duration PATIENCE = Duration.ofMinutes(3);
-    List<String> JVM_OPTIONS = List.of("-Xmx512m", "-XX:TieredStopAtLevel=1");
+    List<String> JVM_OPTIONS =
+            List.of("-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseTransparentHugePages");
 
     /** Returns the command that starts a node. */
     ProcessBuilder server(int node) throws Exception;
 
-    /** Waits for the servers, creates topics with a leader on each node, and starts their loads. */
-    void startLoads(Trial trial) throws Exception;
+    /**
+     * Waits for the servers, creates topics with a leader on each node, and connects the clients.
+     */
+    void prepare(Trial trial) throws Exception;
 
     int metadataLeader() throws Exception;
+
+    default void checkBeforeFault() throws Exception {}
 
     /** Makes the product's own checks at the end of the fault, before it is healed. */
     default void checkDuringFault(Trial trial) throws Exception {}

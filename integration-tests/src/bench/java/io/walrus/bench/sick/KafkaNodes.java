@@ -61,7 +61,7 @@ final class KafkaNodes implements Cluster {
     }
 
     @Override
-    public void startLoads(Trial trial) throws Exception {
+    public void prepare(Trial trial) throws Exception {
         Admin connected = KafkaTraffic.admin(hosts, trial);
         admin = connected;
         hosts.await("Kafka to recover from the previous fault", () -> restoreLeaders(connected));

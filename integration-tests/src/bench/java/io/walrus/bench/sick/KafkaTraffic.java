@@ -33,7 +33,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 final class KafkaTraffic {
     static final int PORT = 9092;
 
-    private static final int GROUP_NAMES_MAX = 100;
+    private static final int GROUP_NAMES_MAX = 40;
 
     private final FaultyHosts hosts;
     private final Trial trial;
@@ -93,7 +93,7 @@ final class KafkaTraffic {
             producers.add(producer);
             startConsumer(addresses, topic, groupAt(client, topic, admin));
         }
-        load.start(
+        load.setProducer(
                 (client, partition, payload) ->
                         send(
                                 producers.get(client - 1),

@@ -2,6 +2,8 @@ package io.walrus.bench.sick;
 
 import static io.walrus.bench.sick.FaultyHosts.NODES;
 
+import io.walrus.bench.Build;
+import io.walrus.bench.wire.ClassCache;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,13 +21,13 @@ final class Lane implements Closeable {
 
     final Product product;
     private final Path dir;
-    private final Path launcher;
+    private final Build build;
     private @Nullable Running running;
 
-    Lane(Product product, Path dir, Path launcher) {
+    Lane(Product product, Path dir, Build build) {
         this.product = product;
         this.dir = dir;
-        this.launcher = launcher;
+        this.build = build;
     }
 
     void prepare(Trial trial) throws Exception {
@@ -33,7 +35,7 @@ final class Lane implements Closeable {
             var hosts = new FaultyHosts(dir, trial.logs);
             Cluster cluster =
                     switch (product) {
-                        case WALRUS -> new WalrusNodes(hosts, launcher);
+                        case WALRUS -> new WalrusNodes(hosts, build, new ClassCache(build, dir));
                         case KAFKA -> new KafkaNodes(hosts);
                         case NATS -> new NatsNodes(hosts);
                     };
@@ -42,7 +44,7 @@ final class Lane implements Closeable {
                 hosts.launch(node, cluster.server(node));
             }
         }
-        running.cluster().startLoads(trial);
+        running.cluster().prepare(trial);
     }
 
     void hold(Trial trial) throws Exception {

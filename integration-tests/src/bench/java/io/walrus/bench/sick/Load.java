@@ -19,6 +19,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,6 +51,7 @@ final class Load implements AutoCloseable {
     private final Consumer<String> acknowledged = stage(APPEND);
     private final ScheduledExecutorService sender = Executors.newSingleThreadScheduledExecutor();
     private final AtomicInteger sent = new AtomicInteger();
+    private @Nullable Producer producer;
     private long startNanos;
 
     Load(String name, String trial, Duration bound) {
@@ -64,18 +66,22 @@ final class Load implements AutoCloseable {
         return payload -> nanos.putIfAbsent(Integer.parseInt(payload), System.nanoTime());
     }
 
-    void start(Producer producer) {
-        startNanos = System.nanoTime();
-        var unused =
-                sender.scheduleAtFixedRate(
-                        () -> send(producer), 0, INTERVAL_NANOS, TimeUnit.NANOSECONDS);
+    void setProducer(Producer producer) {
+        this.producer = producer;
     }
 
-    private void send(Producer producer) {
+    void start() {
+        startNanos = System.nanoTime();
+        var unused =
+                sender.scheduleAtFixedRate(this::send, 0, INTERVAL_NANOS, TimeUnit.NANOSECONDS);
+    }
+
+    private void send() {
         int entry = sent.getAndIncrement();
         String payload = Integer.toString(entry);
         try {
-            producer.send(client(entry), partition(entry), payload)
+            requireNonNull(producer)
+                    .send(client(entry), partition(entry), payload)
                     .thenRun(() -> acknowledged.accept(payload))
                     .exceptionally(
                             failure -> {

@@ -64,7 +64,7 @@ final class NatsNodes implements Cluster {
     }
 
     @Override
-    public void startLoads(Trial trial) throws Exception {
+    public void prepare(Trial trial) throws Exception {
         for (int node : NODES) {
             hosts.await("NATS to elect a leader", () -> metadataLeaderAt(node) > 0);
         }
@@ -88,7 +88,7 @@ final class NatsNodes implements Cluster {
                                 () -> consume(connection, stream, load.stage("consumer"))));
             }
         }
-        load.start(
+        load.setProducer(
                 (client, partition, payload) ->
                         clients.get(client - 1)
                                 .publishAsync(stream(client, partition), payload.getBytes(UTF_8)));

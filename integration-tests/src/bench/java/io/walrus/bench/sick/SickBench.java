@@ -8,6 +8,7 @@ import io.walrus.bench.Build;
 import io.walrus.bench.EngineBench;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.NetworkNamespace;
+import io.walrus.bench.wire.ClassCache;
 import io.walrus.bench.wire.NatsCluster;
 import io.walrus.testing.ManualPage;
 import java.io.IOException;
@@ -17,11 +18,15 @@ import java.nio.file.CopyOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +46,8 @@ public final class SickBench {
     private final SickOptions options;
     private final PrintStream progress;
     private final RecoveryTable table;
+    private final Map<Lane.Product, Deque<Trial.Plan>> pendingByProduct = new HashMap<>();
+    private final Set<String> repeated = new HashSet<>();
     private final List<String> failed = new ArrayList<>();
 
     private SickBench(SickOptions options, PrintStream progress) {
@@ -92,42 +99,52 @@ public final class SickBench {
         return 0;
     }
 
-    /** Puts the launcher beside the chosen jar, and returns it. */
-    private Path installWalrus() throws IOException {
+    /** Puts the launcher beside the chosen jar, and lets it create its class archive. */
+    private Build installWalrus() throws IOException, InterruptedException {
         Path dir = Files.createDirectories(options.dir.resolve("sick-walrus")).toAbsolutePath();
         CopyOption[] how = {
             StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES
         };
-        Files.copy(options.jar, dir.resolve("walrus.jar"), how);
-        return Files.copy(Build.current().launcher(), dir.resolve("walrus"), how);
+        var build =
+                new Build(Build.CURRENT, Files.copy(options.jar, dir.resolve("walrus.jar"), how));
+        Files.copy(Build.current().launcher(), build.launcher(), how);
+        if (options.products.contains(Lane.Product.WALRUS)) {
+            new ClassCache(build, options.dir).fill();
+        }
+        return build;
     }
 
-    private void runTrials(Path launcher) throws Exception {
+    private void runTrials(Build build) throws Exception {
         List<Lane> lanes = new ArrayList<>();
-        for (int cluster = 0; cluster < options.clusters; cluster++) {
-            options.products.forEach(
-                    product -> lanes.add(new Lane(product, options.dir, launcher)));
+        for (Lane.Product product : options.products) {
+            options.plans().stream()
+                    .filter(
+                            plan ->
+                                    product == Lane.Product.WALRUS
+                                            || !plan.fault().isOnlyForWalrus())
+                    .forEach(pending(product)::add);
+            for (int cluster = 0; cluster < options.clusters; cluster++) {
+                lanes.add(new Lane(product, options.dir, build));
+            }
         }
-        Iterator<Trial.Plan> plans = options.plans().iterator();
-        while (plans.hasNext()) {
-            runSideBySide(nextTrials(plans, lanes));
+        for (var trials = nextTrials(lanes); !trials.isEmpty(); trials = nextTrials(lanes)) {
+            runSideBySide(trials);
         }
         for (Lane lane : lanes) {
             lane.close();
         }
     }
 
-    /** Gives each plan to one lane of each product, for as long as there are lanes. */
-    private Map<Lane, Trial> nextTrials(Iterator<Trial.Plan> plans, List<Lane> lanes)
-            throws IOException {
+    private Deque<Trial.Plan> pending(Lane.Product product) {
+        return pendingByProduct.computeIfAbsent(product, absent -> new ArrayDeque<>());
+    }
+
+    private Map<Lane, Trial> nextTrials(List<Lane> lanes) throws IOException {
         Map<Lane, Trial> trials = new LinkedHashMap<>();
-        int products = options.products.size();
-        for (int first = 0; first < lanes.size() && plans.hasNext(); first += products) {
-            Trial.Plan plan = plans.next();
-            for (Lane lane : lanes.subList(first, first + products)) {
-                if (lane.product == Lane.Product.WALRUS || !plan.fault().isOnlyForWalrus()) {
-                    trials.put(lane, new Trial(lane.product, plan, options));
-                }
+        for (Lane lane : lanes) {
+            Trial.Plan plan = pending(lane.product).poll();
+            if (plan != null) {
+                trials.put(lane, new Trial(lane.product, plan, options));
             }
         }
         return trials;
@@ -160,7 +177,10 @@ public final class SickBench {
             }
         }
         progress.print(trial.report());
-        if (trial.hasFailed()) {
+        if (!trial.hasReachedFault() && repeated.add(trial.name)) {
+            progress.println("  The fault had not started, so this trial is set up once more.");
+            pending(lane.product).addFirst(trial.plan);
+        } else if (trial.hasFailed()) {
             failed.add(trial.name);
         }
     }

@@ -78,9 +78,11 @@ final class Trial {
     }
 
     void hold(Cluster cluster, FaultyHosts hosts) throws Exception {
+        loads.forEach(Load::start);
         hosts.await(
                 "normal service before the fault",
                 () -> loads.stream().allMatch(load -> isNormalFor(NORMAL_BEFORE, load)));
+        cluster.checkBeforeFault();
         startFault(cluster.metadataLeader(), hosts);
         while (!hasPassed(HOLD_MIN, faultNanos) || !loads.stream().allMatch(this::isDecided)) {
             Thread.sleep(POLL_MILLIS);
@@ -153,6 +155,10 @@ final class Trial {
     void fail(String reason) {
         hasFailed = true;
         note("FAILED: " + reason);
+    }
+
+    boolean hasReachedFault() {
+        return !sickNodes.isEmpty();
     }
 
     boolean hasFailed() {

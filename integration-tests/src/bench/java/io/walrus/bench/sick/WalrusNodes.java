@@ -8,6 +8,8 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.bench.Build;
+import io.walrus.bench.wire.ClassCache;
 import io.walrus.client.GroupWorker;
 import io.walrus.client.GroupWorkerOptions;
 import io.walrus.client.TakenEntry;
@@ -17,8 +19,8 @@ import io.walrus.client.TopicReaderOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.report.HealthReport;
+import io.walrus.report.TopicState;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,23 +45,25 @@ final class WalrusNodes implements Cluster {
     private static final Duration DELIVERY_LIMIT = Duration.ofMinutes(1);
 
     private final FaultyHosts hosts;
-    private final Path launcher;
+    private final Build build;
+    private final ClassCache classes;
     private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
     private final String secret = UUID.randomUUID().toString();
     private final Map<String, Load> loadsByTopic = new HashMap<>();
 
-    WalrusNodes(FaultyHosts hosts, Path launcher) {
+    WalrusNodes(FaultyHosts hosts, Build build, ClassCache classes) {
         this.hosts = hosts;
-        this.launcher = launcher;
+        this.build = build;
+        this.classes = classes;
     }
 
     @Override
     public ProcessBuilder server(int node) throws IOException {
-        var server = new ProcessBuilder(launcher.toString(), "node");
+        var server = new ProcessBuilder(build.launcher().toString(), "node");
         Map<String, String> environment = server.environment();
         environment.put("JAVA_HOME", System.getProperty("java.home"));
         environment.put("JDK_JAVA_OPTIONS", String.join(" ", JVM_OPTIONS));
-        environment.put("XDG_CACHE_HOME", launcher.resolveSibling("cache").toString());
+        environment.putAll(classes.environment());
         environment.put("WALRUS_WARM_UP", "0");
         environment.put("WALRUS_BUSY_POLL", "0");
         environment.put("WALRUS_NODE_ID", Integer.toString(node));
@@ -75,7 +79,7 @@ final class WalrusNodes implements Cluster {
     }
 
     @Override
-    public void startLoads(Trial trial) throws Exception {
+    public void prepare(Trial trial) throws Exception {
         trial.onClose(() -> result(vertx.close()));
         for (int node : NODES) {
             hosts.await(
@@ -104,12 +108,11 @@ final class WalrusNodes implements Cluster {
             loadsByTopic.put(KafkaTraffic.topic(trial, number), kafkaLoad);
         }
         new KafkaTraffic(hosts, trial, kafkaLoad).start(admin);
-        load.start(
+        load.setProducer(
                 (client, partition, payload) ->
                         clients.get(client - 1)
                                 .append(topic(client) + "@" + partition, Buffer.buffer(payload))
                                 .toCompletionStage());
-        awaitHealthy();
     }
 
     private void awaitHealthy() {
@@ -144,6 +147,22 @@ final class WalrusNodes implements Cluster {
     @Override
     public int metadataLeader() throws TimeoutException {
         return ask(1, WalrusClient::metricsReport).currentLeader();
+    }
+
+    /** A node that has already lost its leaders would make the fault look harmless. */
+    @Override
+    public void checkBeforeFault() throws IOException, TimeoutException {
+        awaitHealthy();
+        for (String topic : loadsByTopic.keySet()) {
+            List<Integer> leaders =
+                    ask(1, client -> client.topicState(topic)).partitionStates().stream()
+                            .map(TopicState.Summary::leaderNode)
+                            .toList();
+            if (!leaders.containsAll(NODES)) {
+                throw new IOException(
+                        "expected a leader of " + topic + " on each node, got " + leaders);
+            }
+        }
     }
 
     /** Health must name the sick node. */
