@@ -128,9 +128,7 @@ final class ScriptedSickCoordinatorTest {
                     fault.inject(script.cluster, sick);
                     awaitRecovery(script, () -> {});
 
-                    assertThat(idle.isOpen())
-                            .as("only a slow disk delays no forwarding")
-                            .isEqualTo(fault == Fault.SLOW_DISK);
+                    assertThat(idle.isOpen()).isFalse();
                     for (Machine asked : script.cluster.machines) {
                         var request = new MetadataRequestData().setTopics(null);
                         var reply =

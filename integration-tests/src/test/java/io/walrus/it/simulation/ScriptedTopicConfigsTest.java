@@ -16,7 +16,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 
 /** Kafka's topic configs, where they meet time, failures and rollovers. */
@@ -130,7 +134,18 @@ final class ScriptedTopicConfigsTest {
                     }
                     assertThat(script.cluster.consensus.state().draining()).containsExactly(1);
 
-                    store(script, partition, 1);
+                    var batch =
+                            KafkaWriter.request(
+                                    partition.records.metadata().topicName(),
+                                    partition.index,
+                                    MemoryRecords.withRecords(
+                                            Compression.NONE, new SimpleRecord(new byte[1])));
+                    var sent =
+                            partition
+                                    .connect(2)
+                                    .send(batch.setAcks((short) -1), 12, ProduceResponseData.class);
+                    var reply = script.clients.await(sent).orElseThrow();
+                    assertThat(ScriptedKafkaCutOffTest.resultOf(reply).errorCode()).isZero();
                     slow.setSyncMillis(0);
                 });
     }

@@ -49,6 +49,6 @@ final class Eviction {
 
     String reason() {
         return "this node %s, so the client should use another one"
-                .formatted(isCutOff ? "has lost its lease" : "has a faulty link to other nodes");
+                .formatted(isCutOff ? "has lost its lease" : "has a slow disk or a faulty link");
     }
 }

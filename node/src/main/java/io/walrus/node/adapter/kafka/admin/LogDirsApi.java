@@ -34,7 +34,7 @@ final class LogDirsApi {
     /** A node that cannot catch up still knows what is on its disk. */
     CompletionStage<DescribeLogDirsResponseData> describe(KafkaRequest request) {
         request.rights().requireOnCluster(Operation.DESCRIBE);
-        return RequestParts.onEventLoop(request, services.catchUpUnlessCutOff(request))
+        return RequestParts.onEventLoop(request, services.catchUpIfServing(request))
                 .thenCompose(isCurrent -> measure(asked(request, services.metadata().view())))
                 .thenApply(result -> new DescribeLogDirsResponseData().setResults(List.of(result)));
     }

@@ -117,7 +117,7 @@ final class MetadataApi {
 
     /** Continues on the event loop, so that a large reply does not hold up a metadata thread. */
     private CompletionStage<Boolean> catchUp(KafkaRequest request) {
-        return RequestParts.onEventLoop(request, services.catchUpUnlessCutOff(request));
+        return RequestParts.onEventLoop(request, services.catchUpIfServing(request));
     }
 
     private static List<MetadataRequestTopic> askedTopics(KafkaRequest request) {

@@ -8,10 +8,10 @@ import java.util.concurrent.TimeUnit;
 public enum BrokerState {
     SERVING,
 
-    /** It is drained because of a slow disk. It omits itself from metadata, but still forwards. */
-    UNLISTED,
-
-    /** It is drained because of its links. It also refuses batches, and closes its connections. */
+    /**
+     * It is drained as sick. It omits itself from metadata, refuses batches, and closes its
+     * connections.
+     */
     AVOIDED,
 
     /**
@@ -22,7 +22,7 @@ public enum BrokerState {
     CUT_OFF;
 
     public static final String REFUSAL =
-            "this node has no lease, or a faulty link to other nodes; try another broker";
+            "this node has no lease, a slow disk or a faulty link to other nodes; try another broker";
 
     /** An ordinary election interrupts the leases for less than this. */
     private static final long LEASELESS_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
@@ -31,7 +31,7 @@ public enum BrokerState {
         if (leaselessNanos > LEASELESS_NANOS_MAX) {
             return CUT_OFF;
         }
-        return sickness.map(why -> why.isAvoided() ? AVOIDED : UNLISTED).orElse(SERVING);
+        return sickness.isPresent() ? AVOIDED : SERVING;
     }
 
     /** Whether the node closes its connections. */

@@ -5,6 +5,7 @@ import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.task.SickNodes;
+import io.walrus.node.task.Sickness;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -54,13 +55,17 @@ public final class Brokers {
         boolean isReplaceable =
                 switch (state) {
                     case SERVING -> false;
-                    case UNLISTED, AVOIDED ->
-                            view.isDraining(nodeId) && hasOtherBroker(view, liveNodes.get());
+                    case AVOIDED -> isDraining(view) && hasOtherBroker(view, liveNodes.get());
                     case CUT_OFF ->
                             view.nodes().size() >= REPLACEABLE_MEMBERS_MIN
                                     && hasOtherBroker(view, view.nodes().keySet());
                 };
         return isReplaceable ? state : BrokerState.SERVING;
+    }
+
+    /** A slow disk delays this node's view of its own drain by several syncs. */
+    private boolean isDraining(ClusterMetadata view) {
+        return view.isDraining(nodeId) || sickNodes.own().equals(Optional.of(Sickness.DISK_SLOW));
     }
 
     private boolean hasOtherBroker(ClusterMetadata view, Set<Integer> nodes) {

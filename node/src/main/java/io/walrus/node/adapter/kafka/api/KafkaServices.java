@@ -64,8 +64,10 @@ public record KafkaServices(
     }
 
     /** Catches up for a request that a stale view can also answer, before its connection closes. */
-    public CompletionStage<Boolean> catchUpUnlessCutOff(KafkaRequest request) {
-        return isCutOff(request) ? CompletableFuture.completedStage(false) : metadata.catchUp();
+    public CompletionStage<Boolean> catchUpIfServing(KafkaRequest request) {
+        return state(request).evictsClients()
+                ? CompletableFuture.completedStage(false)
+                : metadata.catchUp();
     }
 
     public DataPlane dataPlane() {
