@@ -43,6 +43,9 @@ public record NodeCondition(
     private static final Set<HealthCode> WRITE_FAULTS =
             Set.of(HealthCode.LOG_FAILED, HealthCode.DISK_FULL, HealthCode.DISK_HANGS);
 
+    private static final Set<HealthCode> SICKNESSES =
+            Set.of(HealthCode.DISK_SLOW, HealthCode.LINK_SLOW, HealthCode.LINK_BROKEN);
+
     /** The condition of a node that has not reported its feature level. */
     NodeCondition(
             int id,
@@ -94,6 +97,17 @@ public record NodeCondition(
         var silence = Stream.of(HealthReason.of(HealthCode.NODE_DOWN, id, cause));
         return new NodeCondition(
                 id, 0, false, 0, Stream.concat(silence, sickness.stream()).toList(), true);
+    }
+
+    /** Returns its faults, without the stalls that only follow from a sickness. */
+    List<HealthReason> causes() {
+        boolean isSick = faults.stream().anyMatch(fault -> SICKNESSES.contains(fault.code()));
+        return faults.stream().filter(fault -> !(isSick && isSymptom(fault.code()))).toList();
+    }
+
+    /** A node without a lease may not see that others have taken over its segments. */
+    private boolean isSymptom(HealthCode code) {
+        return code == HealthCode.COPY_STALLED || (code == HealthCode.SEAL_STALLED && !hasLease);
     }
 
     boolean isUp() {

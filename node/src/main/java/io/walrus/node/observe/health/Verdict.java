@@ -70,7 +70,7 @@ public record Verdict(
             Function<TopicFaults.Nodes, List<HealthReason>> topicFaults) {
         NodeCondition own = nodes.get(0);
         List<HealthReason> reasons = new ArrayList<>();
-        nodes.forEach(node -> reasons.addAll(node.faults()));
+        nodes.forEach(node -> reasons.addAll(node.causes()));
         Set<Integer> up = idsOf(nodes, NodeCondition::isUp);
         // In the first two cases no topic can be written, and this node's view may be outdated.
         if (!own.hasLease() && nodes.size() > 1 && up.size() <= nodes.size() / 2) {

@@ -35,6 +35,17 @@ final class VerdictTest {
     }
 
     @Test
+    void sicknessExplainsStalledCopiesAndTheSealsOfANodeWithoutALease() {
+        var sick = HealthReason.of(HealthCode.LINK_BROKEN, 2);
+        var seal = HealthReason.of(HealthCode.SEAL_STALLED, 2);
+        var copy = HealthReason.of(HealthCode.COPY_STALLED, 2);
+
+        assertThat(reasonsFor(false, sick, seal, copy)).contains(sick).doesNotContain(seal, copy);
+        assertThat(reasonsFor(true, sick, seal, copy)).containsExactly(seal, sick);
+        assertThat(reasonsFor(false, seal, copy)).contains(seal, copy);
+    }
+
+    @Test
     void possibleUpgradeIsReportedAndLeavesTheClusterHealthy() {
         Verdict verdict =
                 Verdict.of(
@@ -250,5 +261,10 @@ final class VerdictTest {
         var ofEarlierRelease = new JsonObject(json);
         ofEarlierRelease.remove("warnings");
         assertThat(NodeCondition.fromJson(ofEarlierRelease).warnings()).isEmpty();
+    }
+
+    private static List<HealthReason> reasonsFor(boolean hasLease, HealthReason... faults) {
+        var node = new NodeCondition(2, 1, hasLease, 0, List.of(faults), true);
+        return Verdict.of(List.of(node), ClusterMetadata.EMPTY, 0, nodes -> List.of()).reasons();
     }
 }
