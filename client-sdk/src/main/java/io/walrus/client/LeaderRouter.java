@@ -134,7 +134,7 @@ final class LeaderRouter {
         var ticket = order.start(request.command, connection);
         request.whenAnswered = () -> onAnswered(request.command, ticket);
         long millis = main.millisLeft(request);
-        if (millis < 0) {
+        if (millis < 0 || request.isTooLateToTake(millis)) {
             home.answerWith(request, Future.failedFuture(main.notSentInTime()));
         } else if (connection.equals(home)) {
             home.sendHere(request);

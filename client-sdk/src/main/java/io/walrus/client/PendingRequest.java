@@ -66,6 +66,16 @@ final class PendingRequest {
         };
     }
 
+    /**
+     * A take that times out on its way would hide its entries until their hold ends, or lose them.
+     */
+    boolean isTooLateToTake(long millisLeft) {
+        return switch (command.verb()) {
+            case TAKE, TAKER, GET, GETB, GETM, GETR -> millisLeft < patienceMillis / 10;
+            default -> false;
+        };
+    }
+
     boolean isUnnumberedChange() {
         return command.verb().effect() != Verb.Effect.NONE
                 && command.verb() != Verb.AUTH

@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -475,6 +476,7 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
         reportedLateNanos = heardNanos;
         session = fresh;
         owner.onConnected(reconnector.isSharedName());
+        failWaiting(request -> request.isTooLateToTake(millisLeft(request)), this::notSentInTime);
         waiting.removeIf(owner::tryBypass);
         if (options.renewsTokens()) {
             var renewal =
@@ -556,11 +558,19 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
     private void failUnsent(String why, Throwable cause) {
         takeInbox();
         boolean failsAll = !owner.keepsUnsent();
-        Predicate<PendingRequest> fails = request -> failsAll || request.isNumbered();
-        var failed = new ArrayDeque<>(waiting.stream().filter(fails).toList());
-        waiting.removeIf(fails);
-        delivery.failAll(
-                failed, request -> WalrusClientException.notSent(Kind.CONNECTION_LOST, why, cause));
+        failWaiting(
+                request -> failsAll || request.isNumbered(),
+                () -> WalrusClientException.notSent(Kind.CONNECTION_LOST, why, cause));
+    }
+
+    private void failWaiting(
+            Predicate<PendingRequest> fails, Supplier<WalrusClientException> failure) {
+        var failed = new ArrayDeque<PendingRequest>();
+        for (int left = waiting.size(); left > 0; left--) {
+            PendingRequest request = waiting.remove();
+            (fails.test(request) ? failed : waiting).add(request);
+        }
+        delivery.failAll(failed, request -> failure.get());
     }
 
     private void setDeadline(PendingRequest request) {

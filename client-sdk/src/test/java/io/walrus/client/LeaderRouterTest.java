@@ -19,6 +19,7 @@ import io.walrus.scripted.ScriptedServer;
 import io.walrus.scripted.ScriptedServer.Conversation;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
@@ -81,6 +82,38 @@ final class LeaderRouterTest {
 
         home.held.get(0).reply(Reply.ok());
         assertThat(await(read)).isEqualTo(leader.answer());
+    }
+
+    @Test
+    void takeIsNotSentIfAnEarlierCallHasUsedUpItsTime() {
+        routeToLeader();
+        options.setRequestTimeoutMillis(1_000);
+        home.holds = PUT::equals;
+        client.send(PUT);
+
+        requireUnsentAfterLateReply(client.send(TAKE.withoutWaiting()), Reply.ok());
+    }
+
+    @Test
+    void takeIsNotSentIfConnectingHasUsedUpItsTime() {
+        ScriptedServer slow = ScriptedServer.start(vertx, (from, request) -> home.held.add(from));
+        var checked =
+                new WalrusClientOptions()
+                        .setAddresses(slow.address())
+                        .setServerCheck(hello -> Optional.empty());
+        var connection = ConnectionRouter.create(vertx.getOrCreateContext(), checked).main();
+
+        requireUnsentAfterLateReply(
+                connection.send(TAKE.withoutWaiting(), 1_000), new Reply.Json("{}"));
+    }
+
+    private void requireUnsentAfterLateReply(Future<Reply> taken, Reply late) {
+        vertx.setTimer(910, timer -> home.held.forEach(from -> from.reply(late)));
+        until(taken::isComplete);
+        assertThat(taken.cause())
+                .isInstanceOfSatisfying(
+                        WalrusClientException.class,
+                        failure -> assertThat(failure.mayHaveHappened()).isFalse());
     }
 
     @Test
