@@ -11,6 +11,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.raft.classpath.HostLibraries;
 import io.walrus.metadata.raft.lifecycle.ClusterMember;
 import io.walrus.metadata.raft.lifecycle.MemberLifecycle;
+import io.walrus.metadata.raft.lifecycle.RaftGossip;
 import io.walrus.metadata.raft.lifecycle.StartChecks;
 import io.walrus.metadata.raft.lifecycle.StatusReader;
 import io.walrus.metadata.raft.storage.FormatVersions;
@@ -34,6 +35,10 @@ import java.util.function.Function;
  * threads, which must not be blocked.
  */
 public final class RaftMetadata implements MetadataService {
+
+    static {
+        RaftGossip.findMembersBy(service -> ((RaftMetadata) service).lifecycle.member());
+    }
 
     final MemberLifecycle lifecycle;
 

@@ -3,6 +3,7 @@ package io.walrus.metadata.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.raft.lifecycle.RaftGossip;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;

@@ -73,7 +73,7 @@ public final class ClusterMember {
     private final DrainRequest drainRequest;
     private final RaftMetadataOptions options;
     private final SingleThreadExecutor executor;
-    public final MemberPort port;
+    final MemberPort port;
     private final PublishedView published;
     private final Heartbeats heartbeats;
     private final MetadataStateMachine stateMachine;

@@ -1,23 +1,34 @@
-package io.walrus.metadata.raft;
+package io.walrus.metadata.raft.lifecycle;
 
 import com.alipay.sofa.jraft.core.State;
+import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.lease.MemberGossip;
-import io.walrus.metadata.raft.lifecycle.ClusterMember;
 import io.walrus.metadata.raft.transport.PortFrame;
 import io.walrus.metadata.raft.transport.PortNames;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
-/** The gossip of a member that has joined its cluster. This class is internal. */
+/** The gossip of a member that has joined its cluster. */
 public final class RaftGossip implements MemberGossip {
 
     private static final long REPLY_MILLIS_MAX = 5_000;
 
+    private static volatile @Nullable Function<MetadataService, ClusterMember> memberOf;
+
     private final ClusterMember member;
 
-    public RaftGossip(RaftMetadata metadata) {
-        this.member = metadata.lifecycle.member();
+    /** {@code RaftMetadata} calls this once, so that its API need not mention internal types. */
+    public static void findMembersBy(Function<MetadataService, ClusterMember> accessor) {
+        memberOf = accessor;
+    }
+
+    /** Takes the member from a {@code RaftMetadata}. */
+    public RaftGossip(MetadataService metadata) {
+        this.member = Objects.requireNonNull(memberOf).apply(metadata);
     }
 
     @Override
