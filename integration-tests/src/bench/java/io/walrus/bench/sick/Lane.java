@@ -12,9 +12,16 @@ import org.jspecify.annotations.Nullable;
 /** Runs one product's trials one after another, and starts a cluster whenever one is needed. */
 final class Lane implements Closeable {
     enum Product {
-        WALRUS,
-        KAFKA,
-        NATS
+        WALRUS(3),
+        KAFKA(4),
+        NATS(6);
+
+        /** How many of its clusters run side by side, so that two cores are not saturated. */
+        final int defaultClusters;
+
+        Product(int defaultClusters) {
+            this.defaultClusters = defaultClusters;
+        }
     }
 
     private record Running(Cluster cluster, FaultyHosts hosts) {}
@@ -50,6 +57,12 @@ final class Lane implements Closeable {
     void hold(Trial trial) throws Exception {
         if (running != null && !trial.hasFailed()) {
             trial.hold(running.cluster(), running.hosts());
+        }
+    }
+
+    void verify(Trial trial) throws Exception {
+        if (running != null && !trial.secondsByLoad().isEmpty()) {
+            trial.heal(running.hosts());
             running.cluster().checkAfterFault(trial);
         }
     }

@@ -21,12 +21,12 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,7 +46,7 @@ public final class SickBench {
     private final SickOptions options;
     private final PrintStream progress;
     private final RecoveryTable table;
-    private final Map<Lane.Product, Deque<Trial.Plan>> pendingByProduct = new HashMap<>();
+    private final Deque<Trial.Plan> pending = new ArrayDeque<>();
     private final Set<String> repeated = new HashSet<>();
     private final List<String> failed = new ArrayList<>();
 
@@ -80,7 +80,10 @@ public final class SickBench {
         logClientsTo(Files.createDirectories(options.results).resolve("clients.log"));
         // Several threads can deadlock if they initialize the networking classes at the same time.
         Vertx.vertx().close().await();
-        runTrials(installWalrus());
+        Build build = installWalrus();
+        for (Lane.Product product : options.products) {
+            runTrials(product, build);
+        }
         String text = table.text() + "\n" + Machine.describe(options.dir) + ".\n";
         out.println("Seconds until normal service:\n\n" + text);
         Files.writeString(options.results.resolve("table.md"), text);
@@ -114,19 +117,14 @@ public final class SickBench {
         return build;
     }
 
-    private void runTrials(Build build) throws Exception {
-        List<Lane> lanes = new ArrayList<>();
-        for (Lane.Product product : options.products) {
-            options.plans().stream()
-                    .filter(
-                            plan ->
-                                    product == Lane.Product.WALRUS
-                                            || !plan.fault().isOnlyForWalrus())
-                    .forEach(pending(product)::add);
-            for (int cluster = 0; cluster < options.clusters; cluster++) {
-                lanes.add(new Lane(product, options.dir, build));
-            }
-        }
+    private void runTrials(Lane.Product product, Build build) throws Exception {
+        options.plans().stream()
+                .filter(plan -> product == Lane.Product.WALRUS || !plan.fault().isOnlyForWalrus())
+                .forEach(pending::add);
+        List<Lane> lanes =
+                Stream.generate(() -> new Lane(product, options.dir, build))
+                        .limit(options.clusters.orElse(product.defaultClusters))
+                        .toList();
         for (var trials = nextTrials(lanes); !trials.isEmpty(); trials = nextTrials(lanes)) {
             runSideBySide(trials);
         }
@@ -135,14 +133,10 @@ public final class SickBench {
         }
     }
 
-    private Deque<Trial.Plan> pending(Lane.Product product) {
-        return pendingByProduct.computeIfAbsent(product, absent -> new ArrayDeque<>());
-    }
-
     private Map<Lane, Trial> nextTrials(List<Lane> lanes) throws IOException {
         Map<Lane, Trial> trials = new LinkedHashMap<>();
         for (Lane lane : lanes) {
-            Trial.Plan plan = pending(lane.product).poll();
+            Trial.Plan plan = pending.poll();
             if (plan != null) {
                 trials.put(lane, new Trial(lane.product, plan, options));
             }
@@ -157,6 +151,7 @@ public final class SickBench {
         system.getCpuLoad();
         inParallel(trials, Lane::hold);
         long busyPercent = Math.round(100 * system.getCpuLoad());
+        inParallel(trials, Lane::verify);
         inParallel(trials, Lane::finish);
         trials.forEach(this::report);
         progress.println("The processors were " + busyPercent + "% busy during these trials.\n");
@@ -179,7 +174,7 @@ public final class SickBench {
         progress.print(trial.report());
         if (!trial.hasReachedFault() && repeated.add(trial.name)) {
             progress.println("  The fault had not started, so this trial is set up once more.");
-            pending(lane.product).addFirst(trial.plan);
+            pending.addFirst(trial.plan);
         } else if (trial.hasFailed()) {
             failed.add(trial.name);
         }

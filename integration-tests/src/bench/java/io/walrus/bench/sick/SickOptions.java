@@ -25,7 +25,7 @@ final class SickOptions {
               --at a,b        the sick node's role in the metadata quorum (leader,follower)
               --servers a,b   the products (walrus,kafka,nats)
               --rounds N      trials of each fault (3)
-              --clusters N    how many clusters of each product run side by side (2)
+              --clusters N    how many clusters run side by side (3 of Walrus, 4 of Kafka, 6 of NATS)
               --bound MS      the highest latency that counts as normal (400)
               --limit S       how long to wait for normal service (30)
               --check         exit with 1 if Walrus needs more than 15 seconds
@@ -40,7 +40,7 @@ final class SickOptions {
     List<Trial.Role> roles = List.of(Trial.Role.values());
     List<Lane.Product> products = List.of(Lane.Product.values());
     int rounds = 3;
-    int clusters = 2;
+    Optional<Integer> clusters = Optional.empty();
     Duration bound = Duration.ofMillis(400);
     Duration limit = Duration.ofSeconds(30);
     boolean check;
@@ -68,7 +68,7 @@ final class SickOptions {
             case "--at" -> roles = choose(name, value, Trial.Role.values());
             case "--servers" -> products = choose(name, value, Lane.Product.values());
             case "--rounds" -> rounds = positive(name, value);
-            case "--clusters" -> clusters = positive(name, value);
+            case "--clusters" -> clusters = Optional.of(positive(name, value));
             case "--bound" -> bound = Duration.ofMillis(positive(name, value));
             case "--limit" -> limit = Duration.ofSeconds(positive(name, value));
             case "--jar" -> jar = file(name, value);

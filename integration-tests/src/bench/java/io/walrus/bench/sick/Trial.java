@@ -90,6 +90,9 @@ final class Trial {
         loads.forEach(load -> secondsByLoad.put(load.name, secondsUntilNormal(load)));
         cluster.checkDuringFault(this);
         loads.forEach(Load::close);
+    }
+
+    void heal(FaultyHosts hosts) throws IOException {
         long affected = hosts.heal();
         note(
                 "the fault lasted %s s, and hit %s packets, syncs or servers"

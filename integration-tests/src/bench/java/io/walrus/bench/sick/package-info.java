@@ -4,7 +4,7 @@
  *
  * <p>A {@code Trial} applies a {@code Fault} to the {@code FaultyHosts} of a {@code Cluster}. Each
  * kind of client has a {@code Load}, which defines normal service. Several trials run side by side,
- * but no server starts while any of them holds its fault.
+ * but no server starts or is healed while any of them holds its fault.
  *
  * <p>Walrus and NATS get a new cluster for each trial, since a Walrus node remembers its earlier
  * faults. Kafka is slow to start, so it keeps its brokers, and gets new topics and clients once
