@@ -26,6 +26,11 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Runs random commands of the real command line on a topic that is compacted, transactional,
  * trimmed and recovered at once, and compares each result with a {@link PartitionModel}.
+ *
+ * <p>The three default seeds must reach every {@link Operator.Situation}. {@code
+ * -Dwalrus.operatorSeeds=N} adds the first N seeds, and {@code -Pthorough} adds 300. A failure
+ * prints the steps, the model and the command that repeats the seed. {@code -Dwalrus.trace=true}
+ * also prints every request.
  */
 final class OperatorSimulationTest {
 

@@ -47,6 +47,10 @@ import org.junit.jupiter.api.io.TempDir;
  * lasts for {@code -Dwalrus.soak.minutes}, 60 by default, and {@code -Dwalrus.soak.rate} sets the
  * load as a percentage, 50 by default. It runs a copy of the jar, so the project may be built
  * meanwhile.
+ *
+ * <p>The nodes have heaps of 256 MB, disks of 384 MB, and ports from 3400. The rate is at least 25,
+ * and 100 writes about 0.5 MB and one transaction per second. A run of less than 24 minutes, or 12
+ * at a rate of 100, does not check growth. A failed run keeps the nodes' logs and heap histograms.
  */
 class MemorySoak {
 
