@@ -105,7 +105,7 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
         var members = new ClusterMembers(options.getAddresses(), System::nanoTime);
         var shared =
                 new TcpTransport.Shared(
-                        eventLoop, login, new HostLookups(eventLoop.owner()), members);
+                        eventLoop, login, new RankedHosts(eventLoop.owner()), members);
         var failover = new NodeFailover(shared, options);
         var home =
                 new ConnectionRouter(

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Operations on contexts that Vert.x's own clients use, but that its public API lacks. In this
- * package, only this class, {@link HostLookups} and {@link UndeployHook} import internal packages
+ * package, only this class, {@link RankedHosts} and {@link UndeployHook} import internal packages
  * of Vert.x.
  */
 final class Contexts {

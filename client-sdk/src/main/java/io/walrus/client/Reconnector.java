@@ -30,7 +30,7 @@ final class Reconnector {
     /** One IP address of a configured or advertised address. */
     record Endpoint(String address, SocketAddress resolved) {
         String key() {
-            return HostLookups.keyOf(resolved);
+            return RankedHosts.keyOf(resolved);
         }
     }
 

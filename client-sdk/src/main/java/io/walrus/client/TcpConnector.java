@@ -36,14 +36,14 @@ final class TcpConnector {
     private final Context netOwner;
 
     private final WalrusClientOptions options;
-    private final HostLookups hosts;
+    private final RankedHosts hosts;
     private final ClientLogin login;
     private @Nullable NetClient net;
     private boolean isClosed;
     private List<SocketAddress> latestLookup = List.of();
 
     TcpConnector(
-            Context context, WalrusClientOptions options, HostLookups hosts, ClientLogin login) {
+            Context context, WalrusClientOptions options, RankedHosts hosts, ClientLogin login) {
         this.netOwner = Contexts.detached(context);
         this.options = options;
         this.hosts = hosts;
@@ -66,7 +66,7 @@ final class TcpConnector {
     }
 
     static Future<List<SocketAddress>> resolve(
-            SocketAddress address, WalrusClientOptions options, HostLookups hosts) {
+            SocketAddress address, WalrusClientOptions options, RankedHosts hosts) {
         // A proxy resolves the name itself.
         boolean isProxied = options.getNetClientOptions().getProxyOptions() != null;
         return isProxied ? Future.succeededFuture(List.of(address)) : hosts.resolve(address);

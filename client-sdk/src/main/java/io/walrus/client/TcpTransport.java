@@ -101,10 +101,10 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
     record Shared(
             Context context,
             ClientLogin login,
-            HostLookups hosts,
+            RankedHosts hosts,
             ClusterMembers members,
             AtomicBoolean isOutageLogged) {
-        Shared(Context context, ClientLogin login, HostLookups hosts, ClusterMembers members) {
+        Shared(Context context, ClientLogin login, RankedHosts hosts, ClusterMembers members) {
             this(context, login, hosts, members, new AtomicBoolean());
         }
 
@@ -171,7 +171,7 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
      * quota nor a download delays a HELLO, so it needs no router.
      */
     static TcpTransport probeOf(Endpoint node, Shared shared, WalrusClientOptions options) {
-        HostLookups fixed = shared.hosts().only(node.resolved());
+        RankedHosts fixed = shared.hosts().only(node.resolved());
         var own = new Shared(shared.context(), shared.login(), fixed, shared.members());
         return probeOf(node.address(), own, options);
     }

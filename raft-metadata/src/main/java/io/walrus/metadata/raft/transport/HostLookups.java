@@ -2,6 +2,7 @@ package io.walrus.metadata.raft.transport;
 
 import io.netty.util.NetUtil;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.internal.resolver.NameResolver;
@@ -9,7 +10,9 @@ import io.vertx.core.net.SocketAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -25,29 +28,38 @@ final class HostLookups {
     private static final long KEEP_MILLIS = 1_000;
 
     private final Vertx vertx;
-    private final Map<String, Future<InetAddress>> recent = new HashMap<>();
+    private final Map<String, Future<List<InetAddress>>> recent = new HashMap<>();
 
     HostLookups(Vertx vertx) {
         this.vertx = vertx;
     }
 
-    /** The result keeps the host name, against which TLS verifies the certificate. */
-    Future<SocketAddress> resolve(SocketAddress address) {
+    /**
+     * Returns all addresses of a host. Each keeps the host name, against which TLS verifies the
+     * certificate.
+     */
+    Future<List<SocketAddress>> resolve(SocketAddress address) {
         String host = address.host();
         if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
-            return Future.succeededFuture(address);
+            return Future.succeededFuture(List.of(address));
         }
-        Future<InetAddress> lookup = recent.get(host);
+        Future<List<InetAddress>> lookup = recent.get(host);
         if (lookup == null) {
             lookup = Future.future(result -> lookUp(host).onComplete(result));
             recent.put(host, lookup);
             lookup.onComplete(done -> vertx.setTimer(KEEP_MILLIS, timer -> recent.remove(host)));
         }
-        return lookup.map(
-                ip -> SocketAddress.inetSocketAddress(new InetSocketAddress(ip, address.port())));
+        return lookup.map(ips -> withPort(ips, address.port()));
     }
 
-    private Future<InetAddress> lookUp(String host) {
+    private static List<SocketAddress> withPort(List<InetAddress> ips, int port) {
+        return ips.stream()
+                .distinct()
+                .map(ip -> SocketAddress.inetSocketAddress(new InetSocketAddress(ip, port)))
+                .toList();
+    }
+
+    private Future<List<InetAddress>> lookUp(String host) {
         NameResolver shared = ((VertxInternal) vertx).nameResolver();
         NameResolver fresh;
         try {
@@ -57,18 +69,28 @@ final class HostLookups {
                             NameResolver.class.getConstructors()[0].newInstance(
                                     vertx, shared.options());
         } catch (ReflectiveOperationException | IllegalArgumentException unavailable) {
-            return shared.resolve(host).compose(ip -> named(host, ip));
+            return resolveAll(shared, host);
         }
         // NameResolver.close() would leave a listener on the event loop for every lookup.
-        return fresh.resolve(host)
-                .andThen(done -> fresh.nettyAddressResolverGroup().close())
-                .compose(ip -> named(host, ip));
+        return resolveAll(fresh, host).andThen(done -> fresh.nettyAddressResolverGroup().close());
+    }
+
+    /** Vert.x 5.0 lacks the overload that returns a future. */
+    private Future<List<InetAddress>> resolveAll(NameResolver resolver, String host) {
+        Promise<List<InetSocketAddress>> found =
+                ((VertxInternal) vertx).getOrCreateContext().promise();
+        resolver.resolveAll(host, found::handle);
+        return found.future().compose(all -> named(host, all));
     }
 
     /** A resolver may return the name with a search domain appended. */
-    private static Future<InetAddress> named(String host, InetAddress ip) {
+    private static Future<List<InetAddress>> named(String host, List<InetSocketAddress> found) {
         try {
-            return Future.succeededFuture(InetAddress.getByAddress(host, ip.getAddress()));
+            var ips = new ArrayList<InetAddress>();
+            for (InetSocketAddress one : found) {
+                ips.add(InetAddress.getByAddress(host, one.getAddress().getAddress()));
+            }
+            return Future.succeededFuture(ips);
         } catch (UnknownHostException malformed) {
             return Future.failedFuture(malformed);
         }

@@ -273,6 +273,7 @@ public final class MemberPort {
                 .runOnContext(
                         now ->
                                 hosts.resolve(SocketAddress.inetSocketAddress(port, host))
+                                        .map(all -> all.get(0))
                                         .compose(client::connect)
                                         .onSuccess(KeepAlive::enable)
                                         .onComplete(opened));
