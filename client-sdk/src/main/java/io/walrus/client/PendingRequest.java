@@ -6,6 +6,7 @@ import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
@@ -74,6 +75,13 @@ final class PendingRequest {
             case TAKE, TAKER, GET, GETB, GETM, GETR -> millisLeft < patienceMillis / 10;
             default -> false;
         };
+    }
+
+    /** Returns whether a reader or a transaction can find out its outcome at another node. */
+    boolean isResolvable() {
+        return command.verb() == Verb.COMMIT
+                || command.verb() == Verb.SEEK
+                || command.unpinned() instanceof TransactionCommand.WithId;
     }
 
     boolean isUnnumberedChange() {

@@ -41,6 +41,9 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
 
     private static final long SLOW_REPLY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    /** A node that is merely slow answers a commit sooner, and one that is cut off never does. */
+    private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     /** May move requests to other connections; by default, it moves none. Called on the context. */
     interface Owner {
         /** Returns whether it has sent an unsent request on another connection. */
@@ -359,7 +362,7 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
      * Continues at another node. Nothing more is written here, and the changes in flight are
      * awaited, so that no later request overtakes them. Reads are then repeated there. Idempotent
      * appends fail as after a lost connection, which their producers resolve. So do the requests of
-     * workers that are still unanswered after the grace period.
+     * workers that are still unanswered after the grace period, and stuck commits.
      */
     void moveTo(Endpoint other, long graceMillis) {
         if (session == null) {
@@ -375,10 +378,7 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
 
     private void leaveIfSettled() {
         Deque<PendingRequest> inFlight = session.inFlight();
-        boolean awaitsWork = graceEndNanos - System.nanoTime() > 0;
-        if (inFlight.stream()
-                .anyMatch(
-                        request -> request.isWork() ? awaitsWork : request.isUnnumberedChange())) {
+        if (inFlight.stream().anyMatch(this::isAwaited)) {
             return;
         }
         if (!owner.isHoldingBack()) {
@@ -386,6 +386,15 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
             inFlight.removeIf(PendingRequest::isRead);
         }
         session.abandon("the node is sick, slow or cut off from its cluster", null);
+    }
+
+    private boolean isAwaited(PendingRequest request) {
+        boolean isStuck =
+                request.isResolvable()
+                        && nanoClock.getAsLong() - request.calledNanos >= STUCK_NANOS;
+        return request.isWork() || isStuck
+                ? graceEndNanos - System.nanoTime() > 0
+                : request.isUnnumberedChange();
     }
 
     private void putBack(List<PendingRequest> requests) {

@@ -81,6 +81,17 @@ final class NodeFailoverTest {
     }
 
     @Test
+    void unansweredCommitDoesNotKeepTheClientUntilItsTimeout() {
+        ConnectionRouter client = clientOf(node(9_000), node(0));
+
+        Future<Reply> commit = client.send(new Command.Commit("t", "reader", 1, 5));
+        Future<Reply> topics = client.send(new Command.Topics());
+
+        assertThat(outcomeOf(commit)).asString().contains("cut off from its cluster");
+        assertThat(outcomeOf(topics)).isEqualTo(Reply.ok());
+    }
+
+    @Test
     void promptRefusalsAlsoMoveTheClient() {
         ScriptedServer refusing =
                 ScriptedServer.answering(
