@@ -85,10 +85,10 @@ final class NodeFailoverTest {
         ConnectionRouter client = clientOf(node(9_000), node(0));
 
         Future<Reply> commit = client.send(new Command.Commit("t", "reader", 1, 5));
-        Future<Reply> topics = client.send(new Command.Topics());
+        Future<Reply> waited = client.send(WAIT);
 
         assertThat(outcomeOf(commit)).asString().contains("cut off from its cluster");
-        assertThat(outcomeOf(topics)).isEqualTo(Reply.ok());
+        assertThat(outcomeOf(waited)).isEqualTo(Reply.ok());
     }
 
     @Test
