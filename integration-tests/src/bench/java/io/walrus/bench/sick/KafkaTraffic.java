@@ -102,11 +102,17 @@ final class KafkaTraffic {
     }
 
     /** Creates groups until one of them has this coordinator. */
-    private static String groupAt(int node, String topic, Admin admin) throws Exception {
+    private String groupAt(int node, String topic, Admin admin) throws Exception {
         var start = Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(0));
         for (int number = 0; number < GROUP_NAMES_MAX; number++) {
             String group = topic + "-" + number;
-            admin.alterConsumerGroupOffsets(group, start).all().get();
+            // The coordinator may not have heard of the topic yet.
+            hosts.await(
+                    "the first commit of " + group,
+                    () -> {
+                        admin.alterConsumerGroupOffsets(group, start).all().get();
+                        return true;
+                    });
             var described = admin.describeConsumerGroups(List.of(group)).all().get();
             if (requireNonNull(described.get(group)).coordinator().id() == node) {
                 return group;
