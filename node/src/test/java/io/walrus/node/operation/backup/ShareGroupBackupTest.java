@@ -114,10 +114,12 @@ final class ShareGroupBackupTest {
         return consumer;
     }
 
+    /**
+     * Polls only once. A poll that starts just as records arrive makes Kafka's client fetch again,
+     * and that fetch would take the released record.
+     */
     private static ConsumerRecords<String, String> poll(
             KafkaShareConsumer<String, String> consumer) {
-        return await().atMost(Duration.ofMinutes(1))
-                .pollInSameThread()
-                .until(() -> consumer.poll(Duration.ofMillis(20)), polled -> !polled.isEmpty());
+        return consumer.poll(Duration.ofMinutes(1));
     }
 }
