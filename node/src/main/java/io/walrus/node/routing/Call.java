@@ -14,6 +14,7 @@ import io.walrus.node.task.Requester;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -209,17 +210,15 @@ public final class Call<T> {
             TopicMetadata partition, PeerCall<U> remote, Route.Operation<U> operation) {
         var result = new CompletableFuture<U>();
         RoutedRequest inner = request.with(remote.command(), Answer.to(result, remote.codec()));
-        var innerRoute = new Route<>(remote.codec(), ReplySize.SMALL, operation);
+        var innerRoute = Route.small(remote.codec(), operation);
         operation.run(partition, new Call<>(router, inner, innerRoute, remote.codec()));
         return result;
     }
 
-    /**
-     * Routes this request anew from this node, with another {@link #groupId} and the same deadline.
-     */
-    public CompletionStage<T> withGroupId(long groupId) {
+    /** Routes this request anew, with a {@link #coordinatorSelector} and the same deadline. */
+    public CompletionStage<T> toCoordinator(long selector) {
         var result = new CompletableFuture<T>();
-        var pinned = new PinnedCommand(request.pin().foundTopicId(), groupId, request.command());
+        var pinned = new PinnedCommand(request.pin().foundTopicId(), selector, request.command());
         router.attempt(
                 new RoutedRequest(
                         pinned,
@@ -258,14 +257,19 @@ public final class Call<T> {
         return request.isForwarded();
     }
 
-    /** The group id that the sender has named, or 0. */
+    /** For a request about a work queue, the group id that the sender has named, or 0. */
     public long groupId() {
         return request.pin().groupId();
     }
 
-    /** The bytes of entries that this attempt may return, which is less when memory is short. */
-    public int bytesMax() {
-        return route.size().askedBy(request.command());
+    /** For a request to all of Kafka's group coordinators, the one that must answer, or 0. */
+    public long coordinatorSelector() {
+        return request.pin().groupId();
+    }
+
+    /** For a read, whether another node asks for uncommitted records too. */
+    public boolean readsUncommitted() {
+        return isForwarded() && request.pin().groupId() == PlacedRead.UNCOMMITTED;
     }
 
     public Lane lane() {

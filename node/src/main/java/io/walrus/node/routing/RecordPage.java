@@ -20,9 +20,4 @@ public record RecordPage(List<Entry> entries, CursorPosition next, long missed) 
      * @param record an encoded {@link io.walrus.protocol.StoredRecord}
      */
     public record Entry(long offset, Buffer record) {}
-
-    /**
-     * A page as it is read, and as READX sends it: each record follows its offset in one buffer.
-     */
-    public record Placed(List<Buffer> entries, CursorPosition next, long missed) {}
 }

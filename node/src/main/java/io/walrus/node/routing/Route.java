@@ -26,6 +26,11 @@ public record Route<T>(
         this(codec, size, operation, null);
     }
 
+    /** Returns the route of an operation whose reply has no entries. */
+    public static <T> Route<T> small(ReplyCodec<T> codec, Operation<T> operation) {
+        return new Route<>(codec, ReplySize.SMALL, operation);
+    }
+
     /** Returns the route of a change that may create its topic. */
     public static Route<Void> creating(Consumer<Call<Void>> change) {
         return new Route<>(

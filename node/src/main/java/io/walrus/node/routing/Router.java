@@ -25,7 +25,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Sends each request to the node that can answer it.
@@ -57,6 +56,7 @@ public final class Router {
     private final Consumer<String> hurry;
     private final long rpcNanos;
     private final FailingRequests failing;
+    private final Routes routes = new Routes();
 
     /**
      * @param hurry speeds up any recovery or rollover of a partition that a request needs
@@ -87,6 +87,10 @@ public final class Router {
     /** A node has only one, because two could run each other's callbacks under their locks. */
     public TopicLookup lookup() {
         return lookup;
+    }
+
+    public Routes routes() {
+        return routes;
     }
 
     public FailingRequests failing() {
@@ -120,14 +124,13 @@ public final class Router {
      */
     public void ask(
             Command.OnTopic command,
-            Route<?> route,
             boolean isForwarded,
             Requester requester,
             Consumer<Reply> answer) {
         Consumer<Reply> watched = isForwarded ? answer : watch(command, answer);
         run(
                 new RoutedRequest(command, isForwarded, deadlineNanos(false), requester, watched),
-                route);
+                routes.of(command.verb()));
     }
 
     private Consumer<Reply> watch(Command.OnTopic command, Consumer<Reply> answer) {
@@ -142,33 +145,19 @@ public final class Router {
         };
     }
 
-    /** Runs an operation for this node, on one incarnation of a partition. The id 0 matches any. */
-    public <T> CompletionStage<T> call(
-            StoredTopic partition, PeerCall<T> remote, Route.Operation<T> operation) {
-        return call(
-                remote.pinned(partition, 0),
-                new Route<>(remote.codec(), ReplySize.SMALL, operation),
-                () -> true);
-    }
-
-    /** Likewise, for an operation that only the partition's leader can run. */
-    public <T> CompletionStage<T> onLeader(
-            StoredTopic partition,
-            PeerCall<T> remote,
-            Function<TopicMetadata, CompletionStage<T>> here) {
-        return call(
-                partition, remote, (topic, call) -> call.onLeader(topic, () -> here.apply(topic)));
-    }
-
-    /** Likewise, for an operation that runs on this node. */
-    public <T> CompletionStage<T> onAnyNode(
-            StoredTopic partition,
-            PeerCall<T> remote,
-            Function<TopicMetadata, CompletionStage<T>> here) {
-        return call(partition, remote, (topic, call) -> call.completeWith(here.apply(topic)));
+    /**
+     * Answers this node's own request about one incarnation of a partition. The id 0 matches any.
+     */
+    public <T> CompletionStage<T> call(StoredTopic partition, PeerCall<T> remote) {
+        return call(remote.pinned(partition, 0), () -> true);
     }
 
     /** Answers this node's own request with a value, which is decoded only if it is remote. */
+    public <T> CompletionStage<T> call(PeerCall<T> remote, Requester requester) {
+        return call(remote, routes.of(remote.command().verb()), requester);
+    }
+
+    /** Likewise, for a request that this node treats differently from a client's. */
     public <T> CompletionStage<T> call(PeerCall<T> remote, Route<?> route, Requester requester) {
         Command.OnTopic command = remote.command();
         Consumer<Reply> outcome = watch(command, reply -> {});
@@ -183,8 +172,7 @@ public final class Router {
     }
 
     /** Like {@link #call}, for one attempt that waits for no leader, and that health ignores. */
-    public <T> CompletionStage<T> callAtOnce(
-            PeerCall<T> remote, Route<?> route, Requester requester) {
+    public <T> CompletionStage<T> callAtOnce(PeerCall<T> remote, Requester requester) {
         var result = new CompletableFuture<T>();
         attempt(
                 new RoutedRequest(
@@ -192,8 +180,7 @@ public final class Router {
                         false,
                         clock.nanoTime(),
                         requester,
-                        Answer.to(result, remote.codec())),
-                route);
+                        Answer.to(result, remote.codec())));
         return result;
     }
 
@@ -232,7 +219,11 @@ public final class Router {
     }
 
     /** Starts an attempt of a request, once there is memory for its reply. */
-    public void attempt(RoutedRequest request, Route<?> route) {
+    public void attempt(RoutedRequest request) {
+        attempt(request, routes.of(request.verb()));
+    }
+
+    void attempt(RoutedRequest request, Route<?> route) {
         replyMemory.admit(request, route.size(), admitted -> resolve(admitted, route));
     }
 

@@ -54,7 +54,7 @@ class FindWhileBehindTest {
     private static Reply ask(OneRouter node, long sequence) {
         var replies = new CopyOnWriteArrayList<Reply>();
         node.plane
-                .handlers()
+                .router()
                 .ask(new Command.Find("events", 1, 5, sequence), true, () -> true, replies::add);
         await().atMost(Duration.ofSeconds(60)).until(() -> replies.size() == 1);
         return replies.get(0);

@@ -119,7 +119,7 @@ class GroupPositionsTest {
 
     private Reply ask(Command.OnTopic command) {
         var reply = new AtomicReference<Reply>();
-        node.plane.handlers().ask(command, false, () -> true, reply::set);
+        node.plane.router().ask(command, false, () -> true, reply::set);
         await().until(
                         () -> {
                             // A new topic is opened when the metadata is seen.

@@ -76,7 +76,7 @@ class SkippedCursorTest {
 
     private Reply ask(Command.OnTopic command) {
         var told = new ArrayList<Reply>();
-        node.plane.handlers().ask(command, false, () -> true, told::add);
+        node.plane.router().ask(command, false, () -> true, told::add);
         assertThat(told).hasSize(1);
         return told.get(0);
     }

@@ -56,7 +56,7 @@ class UnavailableCursorTest {
     }
 
     private void ask(Command.OnTopic command, boolean isForwarded) {
-        node.plane.handlers().ask(command, isForwarded, () -> true, told::add);
+        node.plane.router().ask(command, isForwarded, () -> true, told::add);
     }
 
     private void get(boolean isForwarded) {
@@ -124,7 +124,7 @@ class UnavailableCursorTest {
         var isConnected = new AtomicBoolean(true);
         var wait = new Command.Wait("events", 0, 0, 60_000);
         for (int i = 0; i < 20_000; i++) {
-            node.plane.handlers().ask(wait, false, isConnected::get, gone -> {});
+            node.plane.router().ask(wait, false, isConnected::get, gone -> {});
         }
         ask(wait, false);
         assertRefused(ErrorCode.BUSY);

@@ -86,7 +86,7 @@ public final class SessionlessRequests {
         } else if (command instanceof Command.Bulk bulk) {
             BulkRequests.answer(
                     bulk,
-                    (one, reply) -> node.handlers().ask(one, isPeer, () -> true, reply),
+                    (one, reply) -> node.router().ask(one, isPeer, () -> true, reply),
                     answer);
         } else if (command instanceof Command.OnTopic onTopic
                 && !(command instanceof Command.Register)
@@ -95,7 +95,7 @@ public final class SessionlessRequests {
                 && !(command instanceof KafkaCommand.KafkaOffsets)
                 && command.verb() != Verb.USAGE
                 && !(command.unpinned() instanceof BackupCommand)) {
-            node.handlers().ask(onTopic, isPeer, () -> true, answer);
+            node.router().ask(onTopic, isPeer, () -> true, answer);
         } else {
             node.verbs().answer(command, isPeer, () -> true, answer);
         }

@@ -46,16 +46,15 @@ public final class ClientRequests {
                     Verb.CONFIG);
 
     private final Router router;
-    private final RequestHandlers handlers;
+
     private final MetadataService metadata;
     private final WholeTopics wholeTopics;
 
-    ClientRequests(
-            Router router, RequestHandlers handlers, WaitHandlers waits, MetadataService metadata) {
+    ClientRequests(Router router, WaitHandlers waits, MetadataService metadata) {
         this.router = router;
-        this.handlers = handlers;
+
         this.metadata = metadata;
-        this.wholeTopics = new WholeTopics(router, handlers, waits, metadata);
+        this.wholeTopics = new WholeTopics(router, waits, metadata);
     }
 
     /** Returns the stored name of the partition that a valid name addresses, or begins with. */
@@ -77,7 +76,7 @@ public final class ClientRequests {
         if (TopicName.hasPartition(name)) {
             askPartition(sent, requester, answer);
         } else if (isTopicWide(sent)) {
-            handlers.ask(sent, false, requester, answer);
+            router.ask(sent, false, requester, answer);
         } else if (sent instanceof PinnedCommand pinned
                 && metadata.view().mayAppearLater(pinned.topicId())) {
             // The client knows a later topic of that name, which may have other partitions.
@@ -107,7 +106,7 @@ public final class ClientRequests {
             return;
         }
         String stored = storedName(name);
-        handlers.ask(
+        router.ask(
                 stored.equals(name) ? sent : CommandParser.withTopic(sent, stored),
                 false,
                 requester,
@@ -119,13 +118,13 @@ public final class ClientRequests {
         if (topic == null) {
             answer.accept(Reply.Err.unknownTopic(sent.topic()));
         } else if (isForAnotherTopic(sent, topic)) {
-            handlers.ask(sent, false, requester, answer);
+            router.ask(sent, false, requester, answer);
         } else if (topic.partitions() > 1) {
             wholeTopics.answer(sent, requester, answer);
         } else if (sent.waitMillis() > 0) {
             waitUnlessGrown(sent, requester, answer);
         } else {
-            handlers.ask(sent, false, requester, answer);
+            router.ask(sent, false, requester, answer);
         }
     }
 
@@ -140,7 +139,7 @@ public final class ClientRequests {
     private void waitUnlessGrown(
             Command.OnTopic sent, Requester requester, Consumer<Reply> answer) {
         String topic = sent.topic();
-        handlers.ask(
+        router.ask(
                 sent,
                 false,
                 untilGrown(topic, requester),

@@ -12,6 +12,7 @@ import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.Call;
 import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.routing.RoutedRequest;
+import io.walrus.node.routing.Router;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
@@ -27,19 +28,19 @@ public final class GroupHandlers implements VerbTable.Feature {
     private final Groups groups;
     private final RoutedGroups routed;
     private final RoutedQueues queues;
-    private final RequestHandlers handlers;
+    private final Router router;
     private final LongSupplier clockNanos;
 
     public GroupHandlers(
             Groups groups,
             RoutedGroups routed,
             RoutedQueues queues,
-            RequestHandlers handlers,
+            Router router,
             LongSupplier clockNanos) {
         this.groups = groups;
         this.routed = routed;
         this.queues = queues;
-        this.handlers = handlers;
+        this.router = router;
         this.clockNanos = clockNanos;
     }
 
@@ -94,7 +95,7 @@ public final class GroupHandlers implements VerbTable.Feature {
 
     private CompletionStage<List<Buffer>> attempt(GroupCommand take, RoutedRequest request) {
         var entries = new CompletableFuture<List<Buffer>>();
-        handlers.run(
+        router.attempt(
                 request.atOnce(take, Answer.to(entries, PeerCalls.TAKEN), clockNanos.getAsLong()));
         return entries;
     }

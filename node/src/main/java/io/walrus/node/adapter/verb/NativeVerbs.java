@@ -23,13 +23,15 @@ import java.util.function.ObjIntConsumer;
  */
 public final class NativeVerbs {
 
-    private final RequestHandlers handlers;
+    private final Router router;
+    private final VerbTable table;
     private final ClientRequests clients;
 
     public NativeVerbs(
-            Router router, MetadataService metadata, RequestHandlers handlers, WaitHandlers waits) {
-        this.handlers = handlers;
-        this.clients = new ClientRequests(router, handlers, waits, metadata);
+            Router router, MetadataService metadata, VerbTable table, WaitHandlers waits) {
+        this.router = router;
+        this.table = table;
+        this.clients = new ClientRequests(router, waits, metadata);
     }
 
     /**
@@ -39,7 +41,7 @@ public final class NativeVerbs {
      */
     public void answer(
             Command command, boolean isPeer, Requester requester, Consumer<Reply> answer) {
-        VerbTable.Unrouted unrouted = handlers.table().unroutedHandlerOf(command.verb());
+        VerbTable.Unrouted unrouted = table.unroutedHandlerOf(command.verb());
         if (unrouted != null) {
             Stages.onComplete(
                     CompletableFuture.completedStage(command)
@@ -47,7 +49,7 @@ public final class NativeVerbs {
                     answer,
                     failure -> answer.accept(Refusals.of(failure)));
         } else if (isPeer) {
-            handlers.ask((Command.OnTopic) command, true, requester, answer);
+            router.ask((Command.OnTopic) command, true, requester, answer);
         } else {
             clients.ask((Command.OnTopic) command, requester, answer);
         }
@@ -60,7 +62,7 @@ public final class NativeVerbs {
     public int bytesAskedBy(Request request) {
         // Successive GETs are served as one request, so they need no reservation each.
         return request instanceof Command command && command.verb() != Verb.GET
-                ? handlers.table().routeOf(command.verb()).size().askedBy(command.unpinned())
+                ? router.routes().of(command.verb()).size().askedBy(command.unpinned())
                 : 0;
     }
 
@@ -77,7 +79,7 @@ public final class NativeVerbs {
     public Request limited(Request request, int bytesMax) {
 
         return request instanceof Command.OnTopic read
-                ? handlers.table().routeOf(read.verb()).size().limit(read, bytesMax)
+                ? router.routes().of(read.verb()).size().limit(read, bytesMax)
                 : request;
     }
 

@@ -16,8 +16,10 @@ import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.operation.routed.TrimLimits;
 import io.walrus.node.operation.topic.EndedGuarantee;
 import io.walrus.node.operation.topic.SettingsChange;
+import io.walrus.node.routing.PeerCall;
 import io.walrus.node.routing.ReplyCodec;
 import io.walrus.node.routing.ReplyCodecs;
+import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.read.TopicOffsets;
 import io.walrus.node.segment.retention.RetentionPlan;
@@ -28,7 +30,6 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PreviewCommand;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.protocol.RecordCommand;
@@ -60,7 +61,7 @@ public final class Previews implements VerbTable.Feature {
     private static final long COUNT_MILLIS_MAX = 5_000;
 
     private final MetadataService metadata;
-    private final RequestHandlers handlers;
+    private final Router router;
     private final DataPlane plane;
     private final TrimLimits trims;
     private final BiFunction<ClusterMetadata, TopicMetadata, CompletionStage<Long>> compactable;
@@ -71,13 +72,13 @@ public final class Previews implements VerbTable.Feature {
      */
     public Previews(
             MetadataService metadata,
-            RequestHandlers handlers,
+            Router router,
             DataPlane plane,
             TrimLimits trims,
             BiFunction<ClusterMetadata, TopicMetadata, CompletionStage<Long>> compactable,
             Scheduler scheduler) {
         this.metadata = metadata;
-        this.handlers = handlers;
+        this.router = router;
         this.plane = plane;
         this.trims = trims;
         this.compactable = compactable;
@@ -334,7 +335,7 @@ public final class Previews implements VerbTable.Feature {
                         ? compactable.apply(after, partition)
                         : CompletableFuture.completedStage(0L);
         var question = new Command.Excess(partition.name(), Optional.of(retention(rule)));
-        return handlers.call(new PinnedCommand(partition.id(), 0, question), ReplyCodecs.EXCESS)
+        return router.call(StoredTopic.of(partition), new PeerCall<>(question, ReplyCodecs.EXCESS))
                 .thenCompose(excess -> examined.thenApply(entries -> Counts.of(excess, entries)));
     }
 

@@ -191,9 +191,7 @@ public final class ReadHandlers implements VerbTable.Feature {
         reads.read(
                 topic,
                 place,
-                call.isForwarded() && call.groupId() == PlacedRead.UNCOMMITTED
-                        ? all.uncommitted()
-                        : all,
+                call.readsUncommitted() ? all.uncommitted() : all,
                 call,
                 (next, batch) ->
                         PlacedRead.reply(

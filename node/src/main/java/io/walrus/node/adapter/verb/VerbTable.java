@@ -6,9 +6,9 @@ import io.walrus.node.routing.ReplyCodec;
 import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.routing.ReplySize;
 import io.walrus.node.routing.Route;
+import io.walrus.node.routing.Routes;
 import io.walrus.node.task.Requester;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import java.util.EnumMap;
@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One row for each verb of the data plane, other than appends: its command, the node on which it
- * runs, its handler and the size of its reply. It is filled once, before the first request.
+ * runs, its handler and the size of its reply. A row about a partition becomes one of the router's
+ * {@link Routes}. The table is filled once, before the first request.
  */
 public final class VerbTable {
 
@@ -50,11 +51,12 @@ public final class VerbTable {
         CompletionStage<Reply> answer(Command command, boolean isPeer, Requester requester);
     }
 
-    private static final Route<Reply> UNSUPPORTED =
-            new Route<>(ReplyCodecs.VERBATIM, ReplySize.SMALL, VerbTable::refuse);
-
-    private final Map<Verb, Route<?>> routes = new EnumMap<>(Verb.class);
+    private final Routes routes;
     private final Map<Verb, Unrouted> unrouted = new EnumMap<>(Verb.class);
+
+    public VerbTable(Routes routes) {
+        this.routes = routes;
+    }
 
     /** Fails, and with it every test of a node, if a verb about a topic has no row. */
     public void fill(Feature... features) {
@@ -63,7 +65,7 @@ public final class VerbTable {
         }
         for (Verb verb : verbsOf(Command.OnTopic.class)) {
             boolean isElsewhere = verb.group() == Verb.Group.APPEND || verb == Verb.STATE;
-            if (!isElsewhere && !routes.containsKey(verb) && !unrouted.containsKey(verb)) {
+            if (!isElsewhere && !routes.has(verb) && !unrouted.containsKey(verb)) {
                 throw new IllegalStateException(
                         "expected a handler for " + verb + " in VerbTable, found none");
             }
@@ -141,10 +143,6 @@ public final class VerbTable {
         }
     }
 
-    Route<?> routeOf(Verb verb) {
-        return routes.getOrDefault(verb, UNSUPPORTED);
-    }
-
     @Nullable Unrouted unroutedHandlerOf(Verb verb) {
         return unrouted.get(verb);
     }
@@ -162,12 +160,5 @@ public final class VerbTable {
 
     private static List<Verb> verbsOf(Class<?> kind) {
         return Stream.of(Verb.values()).filter(verb -> kind.isAssignableFrom(verb.kind())).toList();
-    }
-
-    private static void refuse(TopicMetadata topic, Call<Reply> call) {
-        call.refuse(
-                new Reply.Err(
-                        ErrorCode.UNSUPPORTED,
-                        "this server does not support " + call.request().verb()));
     }
 }

@@ -6,8 +6,10 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.group.InheritedGroups;
 import io.walrus.node.routing.Answer;
+import io.walrus.node.routing.PeerCall;
 import io.walrus.node.routing.ReplyCodec;
 import io.walrus.node.routing.ReplyCodecs;
+import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.task.ConcurrencyLimit;
@@ -38,13 +40,13 @@ import java.util.stream.Stream;
  */
 final class WholeTopicGroups {
 
-    private final RequestHandlers handlers;
+    private final Router router;
     private final MetadataService metadata;
     private final Requester requester;
 
-    WholeTopicGroups(RequestHandlers handlers, MetadataService metadata, String user) {
+    WholeTopicGroups(Router router, MetadataService metadata, String user) {
         this.requester = Requester.chargedTo(user);
-        this.handlers = handlers;
+        this.router = router;
         this.metadata = metadata;
     }
 
@@ -112,7 +114,7 @@ final class WholeTopicGroups {
 
     /** Partition 0 may lack the group, unless the request names the group's id there. */
     private <T> CompletionStage<List<T>> askPinned(PinnedCommand pinned, ReplyCodec<T> codec) {
-        CompletionStage<T> first = handlers.call(pinned, codec, requester);
+        CompletionStage<T> first = call(pinned, codec);
         return (pinned.groupId() == 0 ? ifExists(first) : first.thenApply(Optional::of))
                 .thenCompose(own -> askOthers(pinned, codec, own))
                 // If no partition has the group, the first call has failed, and its error applies.
@@ -127,16 +129,15 @@ final class WholeTopicGroups {
             PinnedCommand pinned, ReplyCodec<T> codec, Optional<T> first) {
         List<TopicMetadata> partitions = partitionsOf(pinned);
         Function<TopicMetadata, CompletionStage<Optional<T>>> ask =
-                one ->
-                        ifExists(
-                                handlers.call(
-                                        WholeTopics.pinned(pinned.request(), one),
-                                        codec,
-                                        requester));
+                one -> ifExists(call(WholeTopics.pinned(pinned.request(), one), codec));
         return new ConcurrencyLimit(WholeTopics.IN_FLIGHT_MAX)
                 .each(partitions.subList(1, partitions.size()), ask)
                 .thenApply(others -> Stream.concat(Stream.of(first), others.stream()))
                 .thenApply(all -> all.flatMap(Optional::stream).toList());
+    }
+
+    private <T> CompletionStage<T> call(Command.OnTopic command, ReplyCodec<T> codec) {
+        return router.call(new PeerCall<>(command, codec), requester);
     }
 
     private static <T> CompletionStage<Optional<T>> ifExists(CompletionStage<T> call) {
@@ -182,8 +183,7 @@ final class WholeTopicGroups {
     }
 
     private CompletionStage<List<String>> names(PinnedCommand first) {
-        return handlers.call(first, ReplyCodecs.NAMES)
-                .thenApply(own -> namesIn(partitionsOf(first)));
+        return call(first, ReplyCodecs.NAMES).thenApply(own -> namesIn(partitionsOf(first)));
     }
 
     private List<String> namesIn(List<TopicMetadata> partitions) {

@@ -4,10 +4,12 @@ import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.PartitionTurns;
+import io.walrus.node.routing.PeerCall;
 import io.walrus.node.routing.ReplyCodec;
 import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.Requester;
 import io.walrus.node.task.Stages;
@@ -39,16 +41,15 @@ final class WholeTopics {
     static final int IN_FLIGHT_MAX = 32;
 
     private final Router router;
-    private final RequestHandlers handlers;
+
     private final WaitHandlers waits;
     private final MetadataService metadata;
 
     private final PartitionTurns readTurns = new PartitionTurns();
 
-    WholeTopics(
-            Router router, RequestHandlers handlers, WaitHandlers waits, MetadataService metadata) {
+    WholeTopics(Router router, WaitHandlers waits, MetadataService metadata) {
         this.router = router;
-        this.handlers = handlers;
+
         this.waits = waits;
         this.metadata = metadata;
     }
@@ -66,7 +67,7 @@ final class WholeTopics {
                 || (command instanceof Command.Wait wait && wait.isAtSharedCursor())) {
             waits.awaitAny(partitions, router.request(command, requester, answer));
         } else if (WholeTopicGroups.covers(command)) {
-            new WholeTopicGroups(handlers, metadata, requester.chargedUser()).answer(sent, answer);
+            new WholeTopicGroups(router, metadata, requester.chargedUser()).answer(sent, answer);
         } else if (command instanceof Command.Roll
                 || command instanceof RecordCommand.DeleteCursor) {
             Answer.of(answer)
@@ -127,14 +128,24 @@ final class WholeTopics {
     private <T> CompletionStage<List<T>> askAll(
             Command.OnTopic command, List<TopicMetadata> partitions, ReplyCodec<T> codec) {
         return new ConcurrencyLimit(IN_FLIGHT_MAX)
-                .each(partitions, partition -> handlers.call(pinned(command, partition), codec));
+                .each(
+                        partitions,
+                        partition ->
+                                router.call(
+                                        StoredTopic.of(partition),
+                                        callIn(partition, command, codec)));
     }
 
     private CompletableFuture<Reply> ask(
             Command.OnTopic command, TopicMetadata partition, Requester requester) {
         var reply = new CompletableFuture<Reply>();
-        handlers.ask(pinned(command, partition), false, requester, reply::complete);
+        router.ask(pinned(command, partition), false, requester, reply::complete);
         return reply;
+    }
+
+    private static <T> PeerCall<T> callIn(
+            TopicMetadata partition, Command.OnTopic command, ReplyCodec<T> codec) {
+        return new PeerCall<>(CommandParser.withTopic(command, partition.name()), codec);
     }
 
     static Command.OnTopic pinned(Command.OnTopic command, TopicMetadata partition) {

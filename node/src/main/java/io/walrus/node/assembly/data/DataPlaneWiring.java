@@ -24,7 +24,6 @@ import io.walrus.node.adapter.verb.OwnershipHandlers;
 import io.walrus.node.adapter.verb.Previews;
 import io.walrus.node.adapter.verb.ReadHandlers;
 import io.walrus.node.adapter.verb.ReplicaHandlers;
-import io.walrus.node.adapter.verb.RequestHandlers;
 import io.walrus.node.adapter.verb.RetentionHandlers;
 import io.walrus.node.adapter.verb.ScrubHandlers;
 import io.walrus.node.adapter.verb.SetAsideHandlers;
@@ -137,9 +136,10 @@ public final class DataPlaneWiring {
 
     private final Rollover rollover;
     private final TieringWork tiering;
-    private final RoutedDataPlane.Operations operations;
+    private final RoutedQueues queues;
+    private final RoutedRemovals removals;
     private final WaitHandlers waits;
-    private final RequestHandlers handlers;
+    private final Router router;
     private final NativeVerbs verbs;
     private final AdapterParts requests;
     private final ObservedParts observed;
@@ -190,7 +190,7 @@ public final class DataPlaneWiring {
                         options.topicsMax(),
                         scheduler,
                         warnings);
-        var router =
+        this.router =
                 new Router(
                         self.nodeId(),
                         metadata,
@@ -203,7 +203,9 @@ public final class DataPlaneWiring {
                         scheduler);
         var topicReads = new TopicReads(reads);
         var counter = new EntryCounter(topicReads, scheduler);
-        var dataPlane = new RoutedDataPlane(router, metadata, changes, counter, this::operations);
+        var dataPlane =
+                new RoutedDataPlane(
+                        router, metadata, changes, counter, this::queues, this::removals);
         var losses = new Losses(metadata);
 
         var replication =
@@ -228,7 +230,7 @@ public final class DataPlaneWiring {
         limits.watch(changes::measure);
         var transactions =
                 new Transactions(
-                        new TransactionLinks(router, participants, partitionTransactions::status),
+                        new TransactionLinks(router),
                         dataPlane,
                         metadata,
                         coordinators,
@@ -392,43 +394,29 @@ public final class DataPlaneWiring {
         var offsets = new RoutedOffsets(metadata, reads, counter);
         var trims = new TrimLimits(metadata, dataPlane, transactions, partitionTransactions);
         var routedGroups = new RoutedGroups(metadata, changes, groups, bounds, router.lookup());
-        var queues =
-                new RoutedQueues(
-                        router, metadata, routedGroups, groups, waiters, watches, clockNanos);
+        this.queues =
+                new RoutedQueues(router, metadata, routedGroups, waiters, watches, clockNanos);
         limits.watch(Limit.WAITING_TAKES, queues::usedRatio);
-        this.operations =
-                new RoutedDataPlane.Operations(
-                        new RoutedReads(metadata, reads, transactions, dataPlane),
-                        offsets,
-                        longPolls,
-                        cursors,
-                        new NamedCursors(metadata, bounds, delegations),
-                        sizes,
-                        new RoutedRemovals(router, metadata, changes, retention, offsets, trims),
-                        routedGroups,
-                        queues,
-                        new RoutedKafkaGroups(
-                                metadata,
-                                committedOffsets,
-                                router,
-                                dataPlane,
-                                store.clock()::latestMillis));
-        NamedCursors named = operations.named();
+        this.removals = new RoutedRemovals(router, metadata, changes, retention, offsets, trims);
+        var routedReads = new RoutedReads(metadata, reads, transactions, dataPlane);
+        var named = new NamedCursors(metadata, bounds, delegations);
+        var kafkaGroups =
+                new RoutedKafkaGroups(
+                        metadata, committedOffsets, router, dataPlane, store.clock()::latestMillis);
         this.waits = new WaitHandlers(metadata, longPolls, watches);
         var registration =
                 new StoreRegistration(self.nodeId(), metadata, store.remote(), scheduler);
 
-        var table = new VerbTable();
-        this.handlers = new RequestHandlers(router, table);
+        var table = new VerbTable(router.routes());
         table.fill(
                 waits,
                 losses,
-                new ReadHandlers(metadata, store.reads(), reads, dumps, operations.reads()),
+                new ReadHandlers(metadata, store.reads(), reads, dumps, routedReads),
                 new OffsetHandlers(offsets),
                 new SharedCursorHandlers(cursors, new CursorSkip(metadata, cursors, reads, bounds)),
                 new NamedCursorHandlers(named, delegations),
-                new GroupHandlers(groups, routedGroups, queues, handlers, clockNanos),
-                new CommitHandlers(operations.kafka()),
+                new GroupHandlers(groups, routedGroups, queues, router, clockNanos),
+                new CommitHandlers(kafkaGroups),
                 new TransactionHandlers(
                         transactions,
                         participants,
@@ -436,9 +424,9 @@ public final class DataPlaneWiring {
                         dataPlane,
                         named,
                         scheduler),
-                new TopicHandlers(dataPlane, store, rollover, changes, operations.removals()),
-                new RetentionHandlers(metadata, changes, retention, operations.removals(), sizes),
-                new Previews(metadata, handlers, dataPlane, trims, cleaner::preview, scheduler),
+                new TopicHandlers(dataPlane, store, rollover, changes, removals),
+                new RetentionHandlers(metadata, changes, retention, removals, sizes),
+                new Previews(metadata, router, dataPlane, trims, cleaner::preview, scheduler),
                 new ReplicaHandlers(replication.requests(), waiters, watches),
                 new ScrubHandlers(metadata, peers, scrubber, scheduler),
                 new OwnershipHandlers(registration, witnesses),
@@ -449,7 +437,7 @@ public final class DataPlaneWiring {
                         new BackupPauses(
                                 self, metadata, peers, cleaner::pause, transactions::pauseCommits),
                         restores));
-        this.verbs = new NativeVerbs(router, metadata, handlers, waits);
+        this.verbs = new NativeVerbs(router, metadata, table, waits);
 
         var replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);
@@ -554,8 +542,8 @@ public final class DataPlaneWiring {
         return verbs;
     }
 
-    public RequestHandlers handlers() {
-        return handlers;
+    public Router router() {
+        return router;
     }
 
     public AdapterParts requests() {
@@ -584,9 +572,13 @@ public final class DataPlaneWiring {
         return rollover.start(segment);
     }
 
-    /** The operations are created last, because they send their own requests through the router. */
-    private RoutedDataPlane.Operations operations() {
-        return operations;
+    /** These are created after the data plane, because they use it for other partitions. */
+    private RoutedQueues queues() {
+        return queues;
+    }
+
+    private RoutedRemovals removals() {
+        return removals;
     }
 
     private WaitHandlers waits() {

@@ -165,10 +165,9 @@ public final class Delegations {
             long number,
             long offset,
             boolean releases) {
-        return router.onLeader(
+        return router.call(
                         new StoredTopic(coordinator, 0),
-                        PeerCalls.delegatedCursor(coordinator, cursor, number, offset, releases),
-                        topic -> answer(topic, cursor, number, offset, releases))
+                        PeerCalls.delegatedCursor(coordinator, cursor, number, offset, releases))
                 .exceptionallyCompose(
                         failure ->
                                 Refusals.from(failure).code() == ErrorCode.NO_TOPIC

@@ -14,8 +14,10 @@ import io.walrus.node.routing.PeerCall;
 import io.walrus.node.routing.RecordPage;
 import io.walrus.node.routing.ReplyCodec;
 import io.walrus.node.routing.ReplyCodecs;
-import io.walrus.node.routing.ReplySize;
+import io.walrus.node.routing.Router;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.task.Requester;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.KafkaCommand;
@@ -31,15 +33,13 @@ import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 
 /**
  * The peer link of the data plane: the request and the reply that stand for each operation between
  * nodes.
  */
 public final class PeerCalls {
-
-    public static final ReplySize READ_SIZE =
-            ReplySize.of(PlacedRead.class, PlacedRead::maxBytes, PeerCalls::limited);
 
     /** CURSCALL, which answers {@code EMPTY} if there is no place. */
     public static final ReplyCodec<Optional<CursorPosition>> OPTIONAL_PLACE =
@@ -70,12 +70,6 @@ public final class PeerCalls {
                                     : new Reply.Entries(late.stream().map(Receipt::write).toList()),
                     reply -> entriesIn(reply).stream().map(Receipt::of).toList());
 
-    public static final ReplySize TAKEN_RECORDS_SIZE =
-            ReplySize.of(
-                    GroupCommand.OfRecords.class,
-                    records -> records.take().maxBytes(),
-                    PeerCalls::limited);
-
     private PeerCalls() {}
 
     private static List<Buffer> entriesIn(Reply reply) {
@@ -83,19 +77,16 @@ public final class PeerCalls {
     }
 
     /** A read that was dropped returns an empty page. */
-    public static PeerCall<RecordPage.Placed> read(
-            String topic, CursorPosition from, int bytesMax) {
-        return new PeerCall<>(
-                new PlacedRead(topic, from.segment(), from.offset(), bytesMax),
-                new ReplyCodec<>(PeerCalls::replyOf, reply -> pageIn(reply, from)));
-    }
-
-    /** Wraps the entries without copying them. */
-    public static RecordPage pageOf(RecordPage.Placed read) {
-        return new RecordPage(
-                read.entries().stream().map(PeerCalls::entryIn).toList(),
-                read.next(),
-                read.missed());
+    public static CompletionStage<RecordPage> read(
+            Router router,
+            StoredTopic partition,
+            CursorPosition from,
+            int bytesMax,
+            Requester requester) {
+        var read = new PlacedRead(partition.name(), from.segment(), from.offset(), bytesMax);
+        return router.call(
+                        new PeerCall<>(read, ReplyCodecs.VERBATIM).pinned(partition, 0), requester)
+                .thenApply(reply -> pageIn(reply, from));
     }
 
     private static RecordPage.Entry entryIn(Buffer placed) {
@@ -106,18 +97,14 @@ public final class PeerCalls {
         return new PlacedRead(read.topic(), read.segment(), read.offset(), bytes);
     }
 
-    private static Reply replyOf(RecordPage.Placed page) {
-        return PlacedRead.reply(
-                page.next().segment(), page.next().offset(), page.missed(), page.entries());
-    }
-
-    private static RecordPage.Placed pageIn(Reply reply, CursorPosition from) {
+    /** Wraps the entries without copying them. */
+    private static RecordPage pageIn(Reply reply, CursorPosition from) {
         return reply instanceof Reply.Batch batch
-                ? new RecordPage.Placed(
-                        PlacedRead.recordsIn(batch),
+                ? new RecordPage(
+                        PlacedRead.recordsIn(batch).stream().map(PeerCalls::entryIn).toList(),
                         new CursorPosition(batch.nextSegment(), batch.nextOffset()),
                         PlacedRead.missedIn(batch))
-                : new RecordPage.Placed(List.of(), from, 0);
+                : new RecordPage(List.of(), from, 0);
     }
 
     public static PeerCall<Boolean> awaitEntry(

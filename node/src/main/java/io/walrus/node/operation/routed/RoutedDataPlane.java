@@ -7,8 +7,6 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.cursor.NamedCursors;
-import io.walrus.node.operation.cursor.SharedCursors;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.operation.plane.KafkaGroupList;
@@ -21,16 +19,13 @@ import io.walrus.node.routing.AppendListener;
 import io.walrus.node.routing.IndexedTimestamp;
 import io.walrus.node.routing.PartitionTurns;
 import io.walrus.node.routing.RecordPage;
-import io.walrus.node.routing.ReplySize;
 import io.walrus.node.routing.Route;
 import io.walrus.node.routing.Router;
 import io.walrus.node.segment.read.EntryCounter;
-import io.walrus.node.segment.retention.TopicSizes;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.task.Requester;
-import io.walrus.node.task.Shares;
 import io.walrus.protocol.ReadableEntries;
 import io.walrus.report.EntryCount;
 import io.walrus.report.GroupReport;
@@ -44,31 +39,17 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Implements {@link DataPlane} with the {@link Router}. Each method names its operation, and the
- * {@link PeerCalls peer call} that is sent instead if another node has to answer.
+ * Implements {@link DataPlane} with the {@link Router}. Each method makes the {@link PeerCalls
+ * request} that a client would send, so it runs the operation of that verb.
  */
 public final class RoutedDataPlane implements DataPlane {
-
-    /**
-     * These are created after the data plane, because several of them use it for other partitions.
-     */
-    public record Operations(
-            RoutedReads reads,
-            RoutedOffsets offsets,
-            LongPolls polls,
-            SharedCursors shared,
-            NamedCursors named,
-            TopicSizes sizes,
-            RoutedRemovals removals,
-            RoutedGroups groups,
-            RoutedQueues queues,
-            RoutedKafkaGroups kafka) {}
 
     private final Router router;
     private final MetadataService metadata;
     private final TopicChanges changes;
     private final EntryCounter counter;
-    private final Supplier<Operations> operations;
+    private final Supplier<WorkQueues> queues;
+    private final Supplier<RoutedRemovals> removals;
     private final PartitionTurns appendTurns = new PartitionTurns();
 
     public RoutedDataPlane(
@@ -76,12 +57,14 @@ public final class RoutedDataPlane implements DataPlane {
             MetadataService metadata,
             TopicChanges changes,
             EntryCounter counter,
-            Supplier<Operations> operations) {
+            Supplier<WorkQueues> queues,
+            Supplier<RoutedRemovals> removals) {
         this.router = router;
         this.metadata = metadata;
         this.changes = changes;
-        this.operations = operations;
         this.counter = counter;
+        this.queues = queues;
+        this.removals = removals;
     }
 
     @Override
@@ -111,13 +94,7 @@ public final class RoutedDataPlane implements DataPlane {
     @Override
     public CompletionStage<RecordPage> read(
             StoredTopic partition, CursorPosition from, int bytesMax, BooleanSupplier isWanted) {
-        var remote = PeerCalls.read(partition.name(), from, bytesMax).pinned(partition, 0);
-        var route =
-                new Route<>(
-                        remote.codec(),
-                        PeerCalls.READ_SIZE,
-                        (topic, call) -> local().reads.page(topic, from, call));
-        return router.call(remote, route, isWanted::getAsBoolean).thenApply(PeerCalls::pageOf);
+        return PeerCalls.read(router, partition, from, bytesMax, isWanted::getAsBoolean);
     }
 
     @Override
@@ -125,18 +102,12 @@ public final class RoutedDataPlane implements DataPlane {
             StoredTopic partition, CursorPosition place, int millisMax) {
         return router.call(
                 partition,
-                PeerCalls.awaitEntry(partition.name(), place.segment(), place.offset(), millisMax),
-                (topic, call) ->
-                        local().polls
-                                .await(
-                                        new LongPolls.Awaited(
-                                                topic, place.segment(), place.offset()),
-                                        call));
+                PeerCalls.awaitEntry(partition.name(), place.segment(), place.offset(), millisMax));
     }
 
     @Override
     public CompletionStage<OffsetRange> offsets(StoredTopic partition) {
-        return router.call(partition, PeerCalls.offsets(partition.name()), local().offsets::range);
+        return router.call(partition, PeerCalls.offsets(partition.name()));
     }
 
     @Override
@@ -150,26 +121,17 @@ public final class RoutedDataPlane implements DataPlane {
 
     @Override
     public CompletionStage<Long> offsetOf(StoredTopic partition, CursorPosition place) {
-        return router.call(
-                partition,
-                PeerCalls.offsetOf(partition.name(), place),
-                (topic, call) -> local().offsets.offsetOf(topic, place, call));
+        return router.call(partition, PeerCalls.offsetOf(partition.name(), place));
     }
 
     @Override
     public CompletionStage<CursorPosition> locate(StoredTopic partition, long topicOffset) {
-        return router.call(
-                partition,
-                PeerCalls.locate(partition.name(), topicOffset),
-                (topic, call) -> local().offsets.locate(topic, topicOffset, call));
+        return router.call(partition, PeerCalls.locate(partition.name(), topicOffset));
     }
 
     @Override
     public CompletionStage<CursorPosition> placeAt(StoredTopic partition, long epochMillis) {
-        return router.call(
-                partition,
-                PeerCalls.placeAt(partition.name(), epochMillis),
-                (topic, call) -> local().reads.placeAt(topic, epochMillis, call));
+        return router.call(partition, PeerCalls.placeAt(partition.name(), epochMillis));
     }
 
     @Override
@@ -179,40 +141,27 @@ public final class RoutedDataPlane implements DataPlane {
             return CompletableFuture.completedStage(Optional.empty());
         }
         var remote = PeerCalls.timestampIn(segment, offset, epochMillis).pinned(segment.topic(), 0);
-        var route =
-                new Route<>(
-                        remote.codec(),
-                        ReplySize.SMALL,
-                        (topic, call) ->
-                                local().reads
-                                        .timestampIn(topic, segment, offset, epochMillis, call));
-        return router.call(remote, route, requester);
+        return router.call(remote, requester);
     }
 
     @Override
     public CompletionStage<CursorPosition> sharedCursor(StoredTopic partition) {
-        return router.onLeader(
-                partition,
-                PeerCalls.sharedCursor(partition.name()),
-                topic -> local().shared.position(StoredTopic.of(topic)));
+        return router.call(partition, PeerCalls.sharedCursor(partition.name()));
     }
 
     @Override
     public CompletionStage<CursorPosition> namedCursor(StoredTopic partition, String name) {
-        return router.onAnyNode(
-                partition,
-                PeerCalls.namedCursor(partition.name(), name),
-                topic -> local().named.position(topic, name));
+        return router.call(partition, PeerCalls.namedCursor(partition.name(), name));
     }
 
     @Override
     public CompletionStage<Usage> usage(StoredTopic partition) {
-        return router.onAnyNode(partition, PeerCalls.usage(partition.name()), local().sizes::usage);
+        return router.call(partition, PeerCalls.usage(partition.name()));
     }
 
     @Override
     public CompletionStage<Void> trim(StoredTopic partition, long topicOffset) {
-        return local().removals.trimExactly(partition, topicOffset);
+        return removals.get().trimExactly(partition, topicOffset);
     }
 
     @Override
@@ -241,58 +190,46 @@ public final class RoutedDataPlane implements DataPlane {
 
     @Override
     public CompletionStage<Void> delete(StoredTopic topic) {
-        return router.call(topic, PeerCalls.delete(topic.name()), local().removals::delete);
+        return router.call(topic, PeerCalls.delete(topic.name()));
     }
 
     @Override
     public WorkQueues queues() {
-        return local().queues;
+        return queues.get();
     }
 
     @Override
     public CompletionStage<List<String>> groups(StoredTopic partition) {
-        return router.onAnyNode(
-                partition, PeerCalls.groups(partition.name()), local().groups::names);
+        return router.call(partition, PeerCalls.groups(partition.name()));
     }
 
     @Override
     public CompletionStage<GroupReport> group(StoredTopic partition, String group) {
-        return router.call(
-                partition,
-                PeerCalls.group(partition.name(), group),
-                (topic, call) -> local().groups.status(topic, group, call));
+        return router.call(partition, PeerCalls.group(partition.name(), group));
     }
 
     @Override
     public CompletionStage<Map<String, Long>> commits(StoredTopic partition) {
-        return router.call(partition, PeerCalls.commits(partition.name()), local().kafka::commits);
+        return router.call(partition, PeerCalls.commits(partition.name()));
     }
 
-    /** The group id of the prefix selects the coordinator. */
     @Override
     public CompletionStage<Map<String, Long>> commits(StoredTopic partition, int offsetsPartition) {
-        var remote = PeerCalls.commits(partition.name()).pinned(partition, offsetsPartition + 1L);
-        return router.call(
-                remote,
-                new Route<>(remote.codec(), ReplySize.SMALL, local().kafka::commits),
-                () -> true);
+        var remote =
+                PeerCalls.commits(partition.name())
+                        .pinned(partition, RoutedKafkaGroups.selectorOf(offsetsPartition));
+        return router.call(remote, () -> true);
     }
 
     @Override
     public CompletionStage<KafkaGroupList> kafkaGroups(StoredTopic offsetsPartition) {
-        return router.call(
-                offsetsPartition,
-                PeerCalls.kafkaGroups(offsetsPartition.name()),
-                local().kafka::groups);
+        return router.call(offsetsPartition, PeerCalls.kafkaGroups(offsetsPartition.name()));
     }
 
     @Override
     public CompletionStage<Optional<KafkaGroupStatus>> kafkaGroup(
             StoredTopic offsetsPartition, String group) {
-        return router.call(
-                offsetsPartition,
-                PeerCalls.kafkaGroup(offsetsPartition.name(), group),
-                (topic, call) -> local().kafka.group(topic, group, call));
+        return router.call(offsetsPartition, PeerCalls.kafkaGroup(offsetsPartition.name(), group));
     }
 
     @Override
@@ -303,29 +240,19 @@ public final class RoutedDataPlane implements DataPlane {
             String user) {
         var change = KafkaGroupSettings.Change.of(group, configs, user);
         return router.call(
-                offsetsPartition,
-                PeerCalls.kafkaGroupConfigs(offsetsPartition.name(), change),
-                (topic, call) -> local().kafka.configs(topic, () -> change, call));
+                offsetsPartition, PeerCalls.kafkaGroupConfigs(offsetsPartition.name(), change));
     }
 
     @Override
     public CompletionStage<List<String>> configuredKafkaGroups(StoredTopic offsetsPartition) {
         return router.call(
-                offsetsPartition,
-                PeerCalls.configuredKafkaGroups(offsetsPartition.name()),
-                local().kafka::configured);
+                offsetsPartition, PeerCalls.configuredKafkaGroups(offsetsPartition.name()));
     }
 
+    /** No user is charged, so the limit on a user's cursors does not apply. */
     @Override
     public CompletionStage<Void> commitCursor(
             StoredTopic partition, String name, CursorPosition to) {
-        return router.onAnyNode(
-                partition,
-                PeerCalls.commitCursor(partition.name(), name, to),
-                topic -> local().named.commit(topic, name, to, Shares.EXEMPT));
-    }
-
-    private Operations local() {
-        return operations.get();
+        return router.call(partition, PeerCalls.commitCursor(partition.name(), name, to));
     }
 }

@@ -15,6 +15,7 @@ import io.walrus.node.operation.plane.KafkaGroupList;
 import io.walrus.node.operation.plane.KafkaGroupStatus;
 import io.walrus.node.operation.plane.PeerCalls;
 import io.walrus.node.routing.Call;
+import io.walrus.node.routing.PeerCall;
 import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.StoredTopic;
@@ -37,8 +38,8 @@ import java.util.stream.Stream;
 
 /**
  * Runs operations on the coordinators of Kafka groups. {@link #commits} and {@link #readers} ask
- * the coordinator of each partition of the offsets topic. Such a call has the number of that
- * partition plus one as its group id.
+ * the coordinator of each partition of the offsets topic. Such a call has a {@linkplain #selectorOf
+ * selector} in place of a group id.
  */
 public final class RoutedKafkaGroups {
 
@@ -59,6 +60,11 @@ public final class RoutedKafkaGroups {
         this.router = router;
         this.plane = plane;
         this.clockMillis = clockMillis;
+    }
+
+    /** Returns what directs a call to one partition of the offsets topic. 0 stands for all. */
+    static long selectorOf(int offsetsPartition) {
+        return offsetsPartition + 1L;
     }
 
     public void commits(TopicMetadata topic, Call<Map<String, Long>> call) {
@@ -109,14 +115,10 @@ public final class RoutedKafkaGroups {
     public CompletionStage<Void> change(OffsetsChange change) {
         String name =
                 CoordinatorTopic.KAFKA_OFFSETS.nameOf(CoordinatorTopic.indexOf(change.group()));
+        PeerCall<Void> store = PeerCalls.storeKafkaOffsets(name, change);
         return Refusals.caughtUp(metadata)
                 .thenCompose(current -> prepare(change))
-                .thenCompose(
-                        isNew ->
-                                router.call(
-                                        new StoredTopic(name, 0),
-                                        PeerCalls.storeKafkaOffsets(name, change),
-                                        (own, call) -> store(own, change, call)));
+                .thenCompose(isNew -> router.call(new StoredTopic(name, 0), store));
     }
 
     /** A topic may be restored into a cluster that has never had a Kafka group. */
@@ -158,7 +160,7 @@ public final class RoutedKafkaGroups {
      */
     private <V> void gather(
             Call<Map<String, V>> call, IntFunction<CompletionStage<Map<String, V>>> here) {
-        long part = call.groupId();
+        long part = call.coordinatorSelector();
         if (part > CoordinatorTopic.PARTITIONS) {
             call.refuse(
                     ErrorCode.BAD_REQUEST,
@@ -203,8 +205,8 @@ public final class RoutedKafkaGroups {
     /** Fails if any coordinator does, since retention relies on a complete answer. */
     private static <V> void askAll(Call<Map<String, V>> call) {
         var parts = new ArrayList<CompletionStage<Map<String, V>>>();
-        for (int part = 1; part <= CoordinatorTopic.PARTITIONS; part++) {
-            parts.add(call.withGroupId(part));
+        for (int index = 0; index < CoordinatorTopic.PARTITIONS; index++) {
+            parts.add(call.toCoordinator(selectorOf(index)));
         }
         call.finishWith(Stages.all(parts).thenApply(RoutedKafkaGroups::merge));
     }

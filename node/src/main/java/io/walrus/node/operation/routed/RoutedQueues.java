@@ -6,9 +6,7 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.group.GroupCoordinator;
 import io.walrus.node.operation.group.GroupSettings;
-import io.walrus.node.operation.group.Groups;
 import io.walrus.node.operation.group.Rejections;
 import io.walrus.node.operation.group.TakeOptions;
 import io.walrus.node.operation.plane.PeerCalls;
@@ -16,7 +14,6 @@ import io.walrus.node.operation.plane.WorkQueue;
 import io.walrus.node.operation.plane.WorkQueues;
 import io.walrus.node.routing.Call;
 import io.walrus.node.routing.PeerCall;
-import io.walrus.node.routing.ReplySize;
 import io.walrus.node.routing.Route;
 import io.walrus.node.routing.Router;
 import io.walrus.node.routing.wait.Waiters;
@@ -28,7 +25,6 @@ import io.walrus.protocol.Receipt;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -39,7 +35,7 @@ public final class RoutedQueues implements WorkQueues {
     private final Router router;
     private final MetadataService metadata;
     private final RoutedGroups routed;
-    private final Groups groups;
+
     private final Waiters waiters;
     private final Watches watches;
     private final LongTakes waiting;
@@ -48,14 +44,13 @@ public final class RoutedQueues implements WorkQueues {
             Router router,
             MetadataService metadata,
             RoutedGroups routed,
-            Groups groups,
             Waiters waiters,
             Watches watches,
             LongSupplier clockNanos) {
         this.router = router;
         this.metadata = metadata;
         this.routed = routed;
-        this.groups = groups;
+
         this.waiters = waiters;
         this.watches = watches;
         this.waiting = new LongTakes(this::watchCoordinator, waiters, clockNanos);
@@ -73,13 +68,10 @@ public final class RoutedQueues implements WorkQueues {
             GroupSettings settings,
             CursorPosition start,
             String user) {
-        Function<GroupCoordinator, CompletionStage<Void>> set =
-                one -> one.set(settings, start.segment(), start.offset(), false);
-        return call(
+        return router.call(
                 PeerCalls.configureGroup(partition.name(), group, settings, start)
                         .pinned(partition, 0),
-                Requester.chargedTo(user),
-                (topic, call) -> routed.configure(topic, group, call, stepOf(topic, set)));
+                Requester.chargedTo(user));
     }
 
     @Override
@@ -97,20 +89,12 @@ public final class RoutedQueues implements WorkQueues {
 
     @Override
     public CompletionStage<Void> move(StoredTopic partition, String group, CursorPosition to) {
-        Function<GroupCoordinator, CompletionStage<Void>> move =
-                one -> one.move(to.segment(), to.offset());
-        return router.call(
-                partition,
-                PeerCalls.moveGroup(partition.name(), group, to),
-                (topic, call) -> routed.move(topic, group, to, call, stepOf(topic, move)));
+        return router.call(partition, PeerCalls.moveGroup(partition.name(), group, to));
     }
 
     @Override
     public CompletionStage<Void> delete(StoredTopic partition, String group) {
-        return router.call(
-                partition,
-                PeerCalls.deleteGroup(partition.name(), group),
-                (topic, call) -> routed.delete(topic, group, call));
+        return router.call(partition, PeerCalls.deleteGroup(partition.name(), group));
     }
 
     @Override
@@ -119,19 +103,7 @@ public final class RoutedQueues implements WorkQueues {
         boolean hasBatches =
                 wanted.codecs() != 0 && metadata.view().featureLevel() >= FeatureLevel.OWNERSHIP;
         TakeOptions asked = hasBatches ? wanted : wanted.withoutBatches();
-        Route.Operation<List<Buffer>> take =
-                (topic, call) -> {
-                    TakeOptions options = asked.limitedTo(asked.maxEntries(), call.bytesMax());
-                    routed.onCoordinator(
-                            topic,
-                            queue.group(),
-                            call,
-                            stepOf(topic, one -> one.take(options, requester::isConnected)));
-                };
-        return router.callAtOnce(
-                PeerCalls.take(queue, asked, 0),
-                new Route<>(PeerCalls.TAKEN, PeerCalls.TAKEN_RECORDS_SIZE, take),
-                requester);
+        return router.callAtOnce(PeerCalls.take(queue, asked, 0), requester);
     }
 
     /** The call is never forwarded, so its limits mean nothing. Health reports it as a TAKER. */
@@ -180,17 +152,13 @@ public final class RoutedQueues implements WorkQueues {
 
     @Override
     public CompletionStage<Void> acknowledge(WorkQueue queue, List<Receipt> receipts) {
-        return settle(
-                queue, PeerCalls.acknowledge(queue, receipts), one -> one.acknowledge(receipts));
+        return router.call(PeerCalls.acknowledge(queue, receipts), () -> true);
     }
 
     @Override
     public CompletionStage<List<Receipt>> giveBack(
             WorkQueue queue, List<Receipt> receipts, int delayMillis) {
-        return settle(
-                queue,
-                PeerCalls.giveBack(queue, receipts, delayMillis),
-                one -> one.giveBack(receipts, delayMillis));
+        return router.call(PeerCalls.giveBack(queue, receipts, delayMillis), () -> true);
     }
 
     @Override
@@ -204,19 +172,7 @@ public final class RoutedQueues implements WorkQueues {
     @Override
     public CompletionStage<List<Receipt>> extend(
             WorkQueue queue, List<Receipt> receipts, int holdMillis) {
-        return onCoordinator(
-                queue,
-                PeerCalls.extend(queue, receipts, holdMillis),
-                one -> one.extend(receipts, holdMillis));
-    }
-
-    private <T> CompletionStage<T> settle(
-            WorkQueue queue,
-            PeerCall<T> remote,
-            Function<GroupCoordinator, CompletionStage<T>> step) {
-        return onCoordinator(queue, remote, step)
-                .whenComplete(
-                        (result, failure) -> wakeWorkers(queue.partition().id(), queue.group()));
+        return router.call(PeerCalls.extend(queue, receipts, holdMillis), () -> true);
     }
 
     /** Wakes this node's waiting workers after a change that may have unblocked entries. */
@@ -224,26 +180,10 @@ public final class RoutedQueues implements WorkQueues {
         waiters.signal(Waiters.Event.WORK, new GroupTopic(partitionId, group).name());
     }
 
-    private <T> CompletionStage<T> onCoordinator(
-            WorkQueue queue,
-            PeerCall<T> remote,
-            Function<GroupCoordinator, CompletionStage<T>> step) {
-        return call(
-                remote,
-                () -> true,
-                (topic, call) ->
-                        routed.onCoordinator(topic, queue.group(), call, stepOf(topic, step)));
-    }
-
+    /** For an operation that has no verb. */
     private <T> CompletionStage<T> call(
             PeerCall<T> remote, Requester requester, Route.Operation<T> operation) {
-        return router.call(
-                remote, new Route<>(remote.codec(), ReplySize.SMALL, operation), requester);
-    }
-
-    private <T> RoutedGroups.Step<T> stepOf(
-            TopicMetadata topic, Function<GroupCoordinator, CompletionStage<T>> step) {
-        return own -> groups.onCoordinator(own, topic, step);
+        return router.call(remote, Route.small(remote.codec(), operation), requester);
     }
 
     private boolean watchCoordinator(String state) {

@@ -10,7 +10,6 @@ import io.walrus.node.operation.plane.PeerCalls;
 import io.walrus.node.operation.transaction.Transactions;
 import io.walrus.node.routing.Call;
 import io.walrus.node.routing.IndexedTimestamp;
-import io.walrus.node.routing.RecordPage;
 import io.walrus.node.segment.read.EntryCollector;
 import io.walrus.node.segment.read.EntryForm;
 import io.walrus.node.segment.read.ReadBatch;
@@ -50,18 +49,6 @@ public final class RoutedReads {
         this.transactions = transactions;
         this.plane = plane;
         this.topics = new TopicReads(segments);
-    }
-
-    /** Reads records for a caller in this node. */
-    public void page(TopicMetadata topic, CursorPosition from, Call<RecordPage.Placed> call) {
-        read(
-                topic,
-                from,
-                placed(call.bytesMax()),
-                call,
-                (next, batch) ->
-                        new RecordPage.Placed(
-                                batch.entries(), next, topic.missedBetween(from, batch.start())));
     }
 
     /** Returns a sink for records with their offsets. */

@@ -9,6 +9,8 @@ import io.walrus.node.operation.topic.EndedGuarantee;
 import io.walrus.node.operation.topic.TopicChanges;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.routing.Call;
+import io.walrus.node.routing.PeerCall;
+import io.walrus.node.routing.Route;
 import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.retention.RetentionMonitor;
@@ -62,11 +64,11 @@ public final class RoutedRemovals {
                         .thenCompose(offset -> trimExactly(StoredTopic.of(topic), offset)));
     }
 
+    /** Kafka's DeleteRecords also passes open transactions. */
     CompletionStage<Void> trimExactly(StoredTopic partition, long topicOffset) {
-        return router.call(
-                partition,
-                PeerCalls.trim(partition.name(), topicOffset),
-                (topic, call) -> trimOnLeader(topic, topicOffset, call));
+        PeerCall<Void> trim = PeerCalls.trim(partition.name(), topicOffset).pinned(partition, 0);
+        Route.Operation<Void> exactly = (topic, call) -> trimOnLeader(topic, topicOffset, call);
+        return router.call(trim, Route.small(trim.codec(), exactly), () -> true);
     }
 
     /** The leader knows where the partition ends, and frees the space afterwards. */

@@ -1,8 +1,6 @@
 package io.walrus.node.operation.transaction;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.metadata.TopicMetadata;
-import io.walrus.node.operation.transaction.participant.Participants;
 import io.walrus.node.operation.transaction.participant.TransactionJson;
 import io.walrus.node.routing.PeerCall;
 import io.walrus.node.routing.ReplyCodec;
@@ -15,7 +13,6 @@ import io.walrus.protocol.TransactionCommand;
 import io.walrus.report.PartitionStatus;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 
 /** Reaches coordinators and participants on this node or another one. */
 public final class TransactionLinks {
@@ -24,16 +21,9 @@ public final class TransactionLinks {
     public static final ReplyCodec<PartitionStatus> STATUS = ReplyCodec.of(PartitionStatus.class);
 
     private final Router router;
-    private final Participants participants;
-    private final Function<TopicMetadata, CompletionStage<PartitionStatus>> statusHere;
 
-    public TransactionLinks(
-            Router router,
-            Participants participants,
-            Function<TopicMetadata, CompletionStage<PartitionStatus>> statusHere) {
+    public TransactionLinks(Router router) {
         this.router = router;
-        this.participants = participants;
-        this.statusHere = statusHere;
     }
 
     /** The reply to TXCALL is an array of one value, because a bare number is not a valid reply. */
@@ -43,27 +33,20 @@ public final class TransactionLinks {
                 reply -> type.cast(((Object[]) fromReply(reply, type.arrayType()))[0]));
     }
 
-    <T> CompletionStage<T> call(
-            String topic, CoordinatorRequest request, Class<T> type, LocalCoordinators local) {
+    <T> CompletionStage<T> call(String topic, CoordinatorRequest request, Class<T> type) {
         var call = new TransactionCommand.Call(topic, List.of(TransactionJson.encode(request)));
-        return router.onLeader(
-                new StoredTopic(topic, 0),
-                new PeerCall<>(call, resultOf(type)),
-                own -> local.answer(own, request).thenApply(type::cast));
+        return router.call(new StoredTopic(topic, 0), new PeerCall<>(call, resultOf(type)));
     }
 
     CompletionStage<Void> mark(StoredTopic topic, Marker marker) {
         var mark =
                 new TransactionCommand.Mark(topic.name(), marker.transaction(), marker.commits());
-        return router.onLeader(
-                topic,
-                new PeerCall<>(mark, ReplyCodecs.DONE),
-                known -> participants.end(known, marker).thenAccept(ended -> {}));
+        return router.call(topic, new PeerCall<>(mark, ReplyCodecs.DONE));
     }
 
     CompletionStage<PartitionStatus> status(StoredTopic topic) {
         var status = new TransactionCommand.Status(topic.name());
-        return router.onLeader(topic, new PeerCall<>(status, STATUS), statusHere);
+        return router.call(topic, new PeerCall<>(status, STATUS));
     }
 
     public static Reply toReply(Object value) {

@@ -319,7 +319,7 @@ public final class Transactions implements Participants.Coordinators {
         Function<Throwable, CompletionStage<T>> routeIfMoved =
                 failure ->
                         Refusals.from(failure).code() == ErrorCode.NO_LEADER
-                                ? links.call(topic, request, type, local)
+                                ? links.call(topic, request, type)
                                 : CompletableFuture.failedStage(failure);
         return local.loaded(topic)
                 .map(
@@ -327,7 +327,7 @@ public final class Transactions implements Participants.Coordinators {
                                 here.answer(request)
                                         .thenApply(type::cast)
                                         .exceptionallyCompose(routeIfMoved))
-                .orElseGet(() -> links.call(topic, request, type, local));
+                .orElseGet(() -> links.call(topic, request, type));
     }
 
     /** The internal topic does not exist until the first producer needs it. */

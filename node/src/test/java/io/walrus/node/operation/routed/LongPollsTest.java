@@ -42,7 +42,7 @@ class LongPollsTest {
             var reply = new CompletableFuture<Reply>();
 
             node.plane
-                    .handlers()
+                    .router()
                     .ask(new Command.Wait("t", 1, 0, 60_000), false, () -> true, reply::complete);
 
             await().until(reply::isDone);
@@ -88,8 +88,8 @@ class LongPollsTest {
             var toNode = new CompletableFuture<Reply>();
             var toClient = new CompletableFuture<Reply>();
 
-            node.plane.handlers().ask(probe, true, () -> true, toNode::complete);
-            node.plane.handlers().ask(probe, false, () -> true, toClient::complete);
+            node.plane.router().ask(probe, true, () -> true, toNode::complete);
+            node.plane.router().ask(probe, false, () -> true, toClient::complete);
 
             assertThat(toNode).isCompletedWithValue(Reply.ok());
             assertThat(toClient).isCompletedWithValue(Reply.empty());
