@@ -11,6 +11,7 @@ import io.walrus.node.segment.read.TopicReads;
 import io.walrus.node.task.Limits.Usages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Partition;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -35,6 +37,8 @@ public final class GroupCoordinator implements Coordinator {
 
     private static final long NEVER = Long.MIN_VALUE;
     private static final long CLOCK_CHECK_MILLIS = 1_000;
+    private static final Set<String> NO_FAULT_KNOWN =
+            Set.of(GroupCommand.GiveBack.UNHANDLED, Suspects.INTERRUPTED);
 
     private final GroupOfTopic group;
     private final StoredState store;
@@ -84,7 +88,15 @@ public final class GroupCoordinator implements Coordinator {
                         deadLetters,
                         memory.letterBatches(),
                         clock::millis);
-        this.takes = new TakeQueue(store, reader, missed, ahead, letters, clock);
+        this.takes =
+                new TakeQueue(
+                        Partition.of(group.topic().name()).index(),
+                        store,
+                        reader,
+                        missed,
+                        ahead,
+                        letters,
+                        clock);
         this.rejections = new Rejections(store, letters, clock);
         this.redrive = new Redrive(group, store, deadLetters, memory.redriveReads(), clock::millis);
     }
@@ -228,6 +240,7 @@ public final class GroupCoordinator implements Coordinator {
                                     Arrays.stream(given)
                                             .filter(place -> !state.reserved().contains(place))
                                             .toArray();
+                            markSuspects(state, receipts);
                             missed.skipReturned(state, free);
                             for (long place : free) {
                                 if (state.pending().contains(place) && state.isExhausted(place)) {
@@ -240,6 +253,15 @@ public final class GroupCoordinator implements Coordinator {
         receipts.forEach(receipt -> exhausted.replace(placeOf(receipt), receipt.why()));
         letters.bury(List.copyOf(exhausted.keySet()), claim[0], exhausted);
         return stored.thenApply(done -> late);
+    }
+
+    /** The stored change shows only that several entries have failed together, but not why. */
+    private static void markSuspects(GroupState state, List<Receipt> receipts) {
+        receipts.stream()
+                .filter(receipt -> NO_FAULT_KNOWN.contains(receipt.why()))
+                .mapToLong(GroupCoordinator::placeOf)
+                .filter(state.pending()::contains)
+                .forEach(state.suspects()::mark);
     }
 
     private static long[] unhandled(GroupState state, List<Receipt> receipts) {

@@ -38,7 +38,7 @@ record GroupCounts(
                             count.redelivered += deliveries > 1 ? 1 : 0;
                             if (!isHeld) {
                                 count.returned++;
-                            } else if (due <= nowMillis) {
+                            } else if (due <= nowMillis || state.suspects().isWaiting(place, due)) {
                                 count.overdue++;
                             } else {
                                 count.taken++;

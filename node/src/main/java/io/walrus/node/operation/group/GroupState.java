@@ -4,6 +4,7 @@ import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
 import io.walrus.protocol.GroupCommand;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,6 +42,7 @@ final class GroupState {
     private static final long RESERVED = CLAIMS + 1;
 
     private final PendingEntries pending;
+    private final Suspects suspects;
     private final ReservedEntries reserved = new ReservedEntries();
     private final RedrivenLetters letters = new RedrivenLetters();
     private final BuriedEntries buriedEntries = new BuriedEntries();
@@ -78,6 +80,7 @@ final class GroupState {
         this.revived = Math.min(buried, revived);
         this.redriven = redriven;
         this.pending = pending;
+        this.suspects = new Suspects(pending, () -> settings().maxDeliveries());
     }
 
     void apply(GroupChange change) {
@@ -94,6 +97,9 @@ final class GroupState {
             } else {
                 apply(change.kind(), change.dueMillis(), change.places()[i], change.key(i));
             }
+        }
+        if (change.kind() == GroupChange.Kind.GIVE_BACK && change.places().length > 1) {
+            Arrays.stream(change.places()).filter(pending::contains).forEach(suspects::mark);
         }
     }
 
@@ -121,6 +127,9 @@ final class GroupState {
             }
             case COMMIT, RELEASE -> {}
             case TAKE -> {
+                if (pending.isHeld(place)) {
+                    suspects.mark(place);
+                }
                 boolean isDelivered = pending.contains(place) || !pending.hasKey(key);
                 int times = pending.deliveries(place) + (isDelivered ? 1 : 0);
                 pending.put(place, key, dueMillis, times, isDelivered);
@@ -134,6 +143,7 @@ final class GroupState {
             case GIVE_BACK -> {
                 if (pending.contains(place)) {
                     pending.put(place, dueMillis, pending.deliveries(place), false);
+                    suspects.onReturned(place);
                 }
             }
             case EXTEND -> {
@@ -149,6 +159,7 @@ final class GroupState {
                 // An entry may have two letters.
                 revived = Math.min(buried, revived + (pending.contains(place) ? 0 : 1));
                 exempt.remove(place);
+                suspects.forget(place);
                 buriedEntries.revive(place);
                 pending.put(place, key, dueMillis, 0, false);
             }
@@ -203,6 +214,7 @@ final class GroupState {
     private boolean remove(long place, long nextMillis) {
         letters.remove(place);
         exempt.remove(place);
+        suspects.forget(place);
         return pending.remove(place, nextMillis);
     }
 
@@ -287,6 +299,10 @@ final class GroupState {
     /** Dead letters that were sent back or acknowledged, ever. */
     long revived() {
         return revived;
+    }
+
+    Suspects suspects() {
+        return suspects;
     }
 
     ReservedEntries reserved() {
@@ -384,6 +400,7 @@ final class GroupState {
     void release(long place, long claim, long dueMillis) {
         if (isClaimed(place, claim)) {
             pending.setDue(place, dueMillis);
+            suspects.onReturned(place);
         }
     }
 

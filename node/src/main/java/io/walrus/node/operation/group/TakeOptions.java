@@ -38,10 +38,13 @@ public record TakeOptions(
         return admits(batch) && batch.isDeliverableWhole();
     }
 
-    /** Whether the batch has one of the codecs, and is within the limits. */
+    /**
+     * Whether the batch has one of the codecs, and is within the limits. Like a single record, it
+     * may exceed a low limit of bytes, because its records would take even more.
+     */
     boolean admits(WholeBatch batch) {
         return PlacedBatch.isReadable(codecs, batch)
                 && batch.count() <= maxEntries
-                && batch.encodedBytes() <= maxBytes;
+                && batch.encodedBytes() <= Math.max(maxBytes, EntrySource.BYTES_MAX);
     }
 }

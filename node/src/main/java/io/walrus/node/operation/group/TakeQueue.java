@@ -55,9 +55,14 @@ final class TakeQueue {
         }
     }
 
-    /** Entries that no other request may take meanwhile, and when each of them became due. */
-    private record Claim(Map<Long, Long> dueMillis, long number) {}
+    /**
+     * Entries that no other request may take meanwhile, and when each of them became due.
+     *
+     * @param hasSuspects whether they are {@link Suspects}, which share a reply with no others
+     */
+    private record Claim(Map<Long, Long> dueMillis, long number, boolean hasSuspects) {}
 
+    private final int partition;
     private final StoredState store;
     private final PendingReader reader;
     private final MissedEntries missed;
@@ -69,12 +74,14 @@ final class TakeQueue {
     private final SerialTask serving = new SerialTask(this::serveNext);
 
     TakeQueue(
+            int partition,
             StoredState store,
             PendingReader reader,
             MissedEntries missed,
             ReadAhead ahead,
             DeadLetterWriter letters,
             GroupClock clock) {
+        this.partition = partition;
         this.store = store;
         this.reader = reader;
         this.missed = missed;
@@ -146,7 +153,7 @@ final class TakeQueue {
         }
         try {
             missed.skipPending();
-            Claim claim = claim(waiting.take().enoughEntries());
+            Claim claim = claim(waiting.take());
             return reader.read(List.copyOf(claim.dueMillis().keySet()), waiting.bytesMax())
                     .thenCompose(
                             due ->
@@ -166,31 +173,38 @@ final class TakeQueue {
     }
 
     /** Claims due entries. Those that have used up their deliveries become dead letters instead. */
-    private Claim claim(int countMax) {
+    private Claim claim(TakeOptions take) {
         long now = clock.millis();
         var exhausted = new ArrayList<Long>();
-        Claim claim = store.with(state -> claim(state, now, countMax, exhausted));
+        Claim claim = store.with(state -> claim(state, now, take, exhausted));
         letters.bury(exhausted, claim.number(), Map.of());
         return claim;
     }
 
-    private static Claim claim(GroupState state, long now, int countMax, List<Long> exhausted) {
+    private Claim claim(GroupState state, long now, TakeOptions take, List<Long> exhausted) {
         var kept = new LinkedHashMap<Long, Long>();
         long number = state.newClaim();
-        while (kept.size() < countMax
+        Suspects suspects = state.suspects();
+        boolean hasSuspects = false;
+        while (kept.size() < take.enoughEntries()
                 && exhausted.size() < DeadLetterWriter.WAITING_MAX
                 && state.pending().firstDueMillis() <= now) {
-            state.claimDue(now, countMax - kept.size(), number)
-                    .forEach(
-                            (place, due) -> {
-                                if (state.isExhausted(place)) {
-                                    exhausted.add(place);
-                                } else {
-                                    kept.put(place, due);
-                                }
-                            });
+            long place = state.pending().first();
+            boolean isSuspect = suspects.isRestricted(place);
+            if (state.isExhausted(place)) {
+                exhausted.add(place);
+                state.claim(place, number);
+            } else if (!kept.isEmpty() && isSuspect != hasSuspects) {
+                break;
+            } else if (isSuspect && !suspects.admit(place, partition, now, take.holdMillis())) {
+                suspects.postpone(place);
+            } else {
+                hasSuspects = isSuspect;
+                kept.put(place, state.pending().firstDueMillis());
+                state.claim(place, number);
+            }
         }
-        return new Claim(kept, number);
+        return new Claim(kept, number, hasSuspects);
     }
 
     /** Fills the reply with new entries. A failure matters only if the reply would be empty. */
@@ -199,6 +213,7 @@ final class TakeQueue {
         long bytesLeft = waiting.bytesMax() - due.bytes();
         if (due.entries().size() >= waiting.take().enoughEntries()
                 || bytesLeft <= 0
+                || claim.hasSuspects()
                 || due.size() < claim.dueMillis().size()) {
             return CompletableFuture.completedFuture(List.of());
         }

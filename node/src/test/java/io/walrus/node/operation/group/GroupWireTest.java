@@ -143,7 +143,7 @@ class GroupWireTest {
 
         assertThat(textOf(take(9, LONG))).containsExactly("d");
         assertThat(textOf(take(9, LONG))).containsExactly("e");
-        giveBack(first, 0);
+        first.forEach(entry -> giveBack(List.of(entry), 0));
         assertThat(textOf(take(9, LONG))).containsExactly("a", "c");
     }
 

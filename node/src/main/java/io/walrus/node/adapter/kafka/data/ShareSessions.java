@@ -7,6 +7,7 @@ import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.ShareSettings;
 import io.walrus.node.adapter.kafka.data.ShareAcknowledgements.Range;
 import io.walrus.node.adapter.kafka.data.ShareSession.PartitionId;
+import io.walrus.node.operation.group.Suspects;
 import io.walrus.node.operation.plane.WorkQueues;
 import io.walrus.node.task.Limit;
 import io.walrus.node.task.NodeMemory;
@@ -321,7 +322,17 @@ final class ShareSessions {
                         left ->
                                 ShareAcknowledgements.inParts(
                                         left.records(),
-                                        receipts -> queues.giveBack(left.queue(), receipts, 0)))
+                                        receipts ->
+                                                queues.giveBack(
+                                                        left.queue(),
+                                                        receipts.stream()
+                                                                .map(
+                                                                        one ->
+                                                                                one.because(
+                                                                                        Suspects
+                                                                                                .INTERRUPTED))
+                                                                .toList(),
+                                                        0)))
                 .handle((late, failure) -> null);
     }
 

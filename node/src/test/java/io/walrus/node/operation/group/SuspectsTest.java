@@ -1,0 +1,186 @@
+package io.walrus.node.operation.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Receipt;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Only the entry that makes its consumers fail becomes a dead letter. */
+final class SuspectsTest {
+
+    private static final long BAD = 3;
+
+    private final OneGroup group = new OneGroup();
+    private final Set<Long> done = new HashSet<>();
+
+    /** What becomes of the entries that a failing consumer holds. */
+    enum Failure {
+        CRASH,
+        CLOSE,
+        CLOSE_BEFORE_A_FAILOVER
+    }
+
+    static Stream<Arguments> failuresAndLimits() {
+        return Stream.of(Failure.values())
+                .flatMap(failure -> Stream.of(2, 3, 5, 10).map(limit -> arguments(failure, limit)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("failuresAndLimits")
+    void consumerThatTakesAllItCanLosesOnlyTheBadEntry(Failure failure, int limit) {
+        group.set(limit);
+        group.put(500, "job");
+
+        int failures = 0;
+        for (List<Receipt> held = takeAll(); !held.isEmpty(); held = takeAll()) {
+            if (held.stream().anyMatch(receipt -> receipt.offset() == BAD)) {
+                failures++;
+                fail(failure, held);
+            } else {
+                finish(held);
+            }
+        }
+
+        assertThat(done).hasSize(499).doesNotContain(BAD);
+        assertThat(failures).isEqualTo(limit);
+        assertThat(group.report("dead_letters")).isOne();
+    }
+
+    @Test
+    void fewerSuspectsAreInFlightAsTheyApproachTheLimit() {
+        group.set(5);
+        group.put(500, "job");
+
+        var sizes = new ArrayList<Integer>();
+        for (List<Receipt> held = takeAll();
+                held.stream().allMatch(one -> one.deliveries() < 3);
+                held = takeAll()) {
+            sizes.add(held.size());
+            group.expire();
+        }
+
+        assertThat(sizes).containsExactly(500, 500);
+        assertThat(group.report("taken")).isEqualTo(64);
+        assertThat(group.report("overdue")).isEqualTo(436);
+    }
+
+    @Test
+    void newEntriesPassTheWaitingSuspects() {
+        Receipt suspect = firstOfThreeSuspects();
+        group.put(2, "new");
+
+        assertThat(group.take(10)).extracting(Receipt::offset).containsExactly(3L, 4L);
+        finish(List.of(suspect));
+        assertThat(group.take(10)).extracting(Receipt::offset).containsExactly(1L);
+    }
+
+    @Test
+    void suspectThatIsHeldForLongDelaysTheOthersOnlyForOneHold() {
+        Receipt suspect = firstOfThreeSuspects();
+        assertThat(group.take(10)).isEmpty();
+
+        group.ask(new GroupCommand.Extend("t", "g", 600_000, List.of(suspect)));
+        group.expire();
+
+        assertThat(group.take(10)).extracting(Receipt::offset).containsExactly(1L);
+    }
+
+    @Test
+    void entriesThatFailedOneByOneAreNotSuspects() {
+        group.set(2);
+        group.put(100, "job");
+
+        group.take(100).forEach(one -> group.giveBack(List.of(one.because("no database")), 0));
+
+        assertThat(group.take(100)).hasSize(100);
+    }
+
+    @Test
+    void entriesOfAGroupWithoutALimitAreNotSuspects() {
+        group.set(0);
+        group.put(100, "job");
+
+        for (int round = 0; round < 5; round++) {
+            assertThat(group.take(100)).hasSize(100);
+            group.expire();
+        }
+    }
+
+    /** A publisher lets the oldest entry expire, and gives back the others as unhandled. */
+    @Test
+    void entryThatIsBlamedForItsNeighbourGetsItsLastDeliveryAlone() {
+        group.set(3);
+        group.put(2, "job");
+
+        for (int round = 0; round < 2; round++) {
+            Receipt bad =
+                    takeAll().stream().filter(one -> one.offset() == 1).findAny().orElseThrow();
+            group.giveBack(List.of(bad.because(GroupCommand.GiveBack.UNHANDLED)), 0);
+            group.expire();
+        }
+
+        assertThat(takeAll()).hasSize(1);
+    }
+
+    @Test
+    void partitionsStartTheirLastDeliveriesAtDifferentTimes() {
+        var startMillis = new HashSet<Long>();
+        for (int partition = 0; partition < 8; partition++) {
+            var pending = new PendingEntries(false);
+            var suspects = new Suspects(pending, () -> 2);
+            pending.put(7, 0, 1, true);
+            if (!suspects.admit(7, partition, 0, 1_000)) {
+                suspects.postpone(7);
+                assertThat(suspects.admit(7, partition, pending.dueMillis(7), 1_000)).isTrue();
+            }
+            startMillis.add(pending.dueMillis(7));
+        }
+
+        assertThat(startMillis).hasSize(8);
+    }
+
+    private Receipt firstOfThreeSuspects() {
+        group.set(2);
+        group.put(3, "job");
+        group.take(3);
+        group.expire();
+        List<Receipt> taken = group.take(10);
+        assertThat(taken).extracting(Receipt::offset).containsExactly(0L);
+        return taken.get(0);
+    }
+
+    /** Like a worker with a high concurrency, which asks again while it holds entries. */
+    private List<Receipt> takeAll() {
+        var held = new ArrayList<Receipt>();
+        for (List<Receipt> some = group.take(100); !some.isEmpty(); some = group.take(100)) {
+            held.addAll(some);
+        }
+        return held;
+    }
+
+    private void finish(List<Receipt> held) {
+        group.acknowledge(held);
+        held.forEach(receipt -> done.add(receipt.offset()));
+    }
+
+    private void fail(Failure failure, List<Receipt> held) {
+        if (failure == Failure.CRASH) {
+            group.expire();
+            return;
+        }
+        group.giveBack(held.stream().map(one -> one.because(Suspects.INTERRUPTED)).toList(), 0);
+        if (failure == Failure.CLOSE_BEFORE_A_FAILOVER) {
+            group.failOver(1);
+        }
+    }
+}
