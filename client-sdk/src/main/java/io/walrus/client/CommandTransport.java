@@ -5,8 +5,8 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 
 /**
  * Carries commands from a client to a server, either over TCP or to a node in the same process.
@@ -56,16 +56,17 @@ public interface CommandTransport {
     }
 
     /**
-     * Sends a WAIT, WAITANY, TAKE or TAKER that identifies its topic by id. The default
+     * Sends a WAIT, WAITANY, TAKE, TAKER or TAKEANY that identifies its topic by id. The default
      * implementation waits through one of the other overloads, without the ids, so it does not
-     * detect a deletion during the wait. For a TAKER, it just calls {@link #send}, and it refuses a
-     * WAITANY as unsupported.
+     * detect a deletion during the wait. For a TAKER, it just calls {@link #send}, and it refuses
+     * WAITANY and TAKEANY as unsupported.
      */
     default Future<Reply> sendApart(PinnedCommand command) {
-        if (command.request() instanceof RecordCommand.WaitAny) {
+        if (command.verb() == Verb.WAITANY || command.verb() == Verb.TAKEANY) {
             return Future.succeededFuture(
                     new Reply.Err(
-                            ErrorCode.UNSUPPORTED, "this transport does not support WAITANY"));
+                            ErrorCode.UNSUPPORTED,
+                            "this transport does not support " + command.verb()));
         }
         if (command.request() instanceof GroupCommand.Take take) {
             return send(new PinnedCommand(

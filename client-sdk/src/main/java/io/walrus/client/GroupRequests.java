@@ -1,14 +1,17 @@
 package io.walrus.client;
 
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.TakeOrigin;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -20,8 +23,15 @@ import java.util.function.Supplier;
  */
 final class GroupRequests {
 
-    /** How long a take waits in one partition before it looks at the others again. */
+    /** How long a {@link Sweep} waits in one partition before it looks at the others again. */
     private static final int WAIT_SLICE_MILLIS = 100;
+
+    /**
+     * After these refusals of TAKEANY, the partitions are asked one by one, which waits for
+     * leaders.
+     */
+    private static final Set<ErrorCode> SWEEP_AFTER =
+            Set.of(ErrorCode.BUSY, ErrorCode.BAD_REQUEST, ErrorCode.NO_GROUP, ErrorCode.NO_LEADER);
 
     /** The group that delivered an entry. */
     record Origin(int partition, Incarnation ids) {
@@ -35,11 +45,16 @@ final class GroupRequests {
     private final Incarnations incarnations;
     private final PartitionCounts counts;
     private final RecordFallback fallback = new RecordFallback(System::nanoTime);
+    private final RecordFallback sweepFallback =
+            new RecordFallback(System::nanoTime, Incarnations.RECHECK_NANOS);
     private final String topic;
     private final String name;
 
     /** The partition that was served last. A race between takes only affects whose turn it is. */
     private volatile int lastServed = ThreadLocalRandom.current().nextInt(Partition.COUNT_MAX);
+
+    /** Whether the last take found entries, so that the next partition may have some too. */
+    private volatile boolean mayHaveBacklog;
 
     GroupRequests(
             WalrusClient client,
@@ -88,54 +103,116 @@ final class GroupRequests {
                                         : Future.failedFuture(failure));
     }
 
+    /** A backlog is taken from each partition's own node, so that no other has to relay it. */
     private Future<List<TakenEntry>> takeAny(GroupCommand.Take take, long deadlineNanos) {
-        Promise<List<TakenEntry>> taken = Promise.promise();
-        new Sweep(take, deadlineNanos, taken).start();
-        return Contexts.onCaller(taken.future());
+        Future<List<TakenEntry>> direct =
+                mayHaveBacklog
+                        ? currentCount().compose(count -> takeFromNext(take, count))
+                        : Future.succeededFuture(List.of());
+        return Contexts.onCaller(
+                direct.compose(
+                                entries ->
+                                        entries.isEmpty() ? awaitAny(take, deadlineNanos) : direct)
+                        .andThen(this::noteOutcome));
     }
 
-    /** Asks each partition in turn, and between rounds waits in the one that was served last. */
+    private void noteOutcome(AsyncResult<List<TakenEntry>> taken) {
+        mayHaveBacklog = taken.succeeded() && !taken.result().isEmpty();
+    }
+
+    private Future<Integer> currentCount() {
+        PartitionCounts.Known known = counts.of(topic);
+        return known != null && counts.ageMillis(known) < PartitionCounts.REFRESH_MILLIS
+                ? Future.succeededFuture(known.count())
+                : counts.lookUp(topic);
+    }
+
+    private Future<List<TakenEntry>> takeFromNext(GroupCommand.Take take, int count) {
+        int partition = (lastServed + 1) % count;
+        lastServed = partition;
+        return takeFrom(directed(take, new Partition(topic, partition).name(), 0));
+    }
+
+    private Future<List<TakenEntry>> awaitAny(GroupCommand.Take take, long deadlineNanos) {
+        Supplier<Future<List<TakenEntry>>> sweep = () -> new Sweep(take, deadlineNanos).start();
+        // Rounded up, so that an empty result never comes before the deadline.
+        long millisLeft =
+                TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime() + 999_999);
+        var any =
+                new GroupCommand.TakeAny(
+                        directed(take, topic, (int) Math.max(0, millisLeft)), lastServed + 1);
+        return sweepFallback.send(
+                () ->
+                        send(any)
+                                .recover(
+                                        failure ->
+                                                needsSweep(failure)
+                                                        ? sweep.get()
+                                                        : Future.failedFuture(failure)),
+                sweep);
+    }
+
+    private Future<List<TakenEntry>> send(GroupCommand.TakeAny any) {
+        // Composed, because an application's own transport may throw.
+        return Future.succeededFuture(any)
+                .compose(client::send)
+                .map(reply -> entriesOf(Replies.accepted(any, reply)));
+    }
+
+    private List<TakenEntry> entriesOf(Reply reply) {
+        if (!(reply instanceof Reply.Entries some)) {
+            return List.of();
+        }
+        TakeOrigin origin = TakeOrigin.of(some.entries());
+        var ids = new Incarnation(origin.topicId(), origin.groupId());
+        lastServed = origin.partition();
+        return TakeOrigin.entriesOf(some.entries()).stream()
+                .map(one -> TakenEntry.of(one, true, origin.partition(), ids))
+                .toList();
+    }
+
+    private static boolean needsSweep(Throwable failure) {
+        return UnsupportedVerb.mayHaveConfusedTransport(failure)
+                || SWEEP_AFTER.stream()
+                        .anyMatch(code -> WalrusClientException.hasCode(failure, code));
+    }
+
+    private static GroupCommand.Take directed(GroupCommand.Take take, String to, int waitMillis) {
+        return new GroupCommand.Take(
+                to,
+                take.group(),
+                take.maxEntries(),
+                take.maxBytes(),
+                take.holdMillis(),
+                waitMillis);
+    }
+
+    /**
+     * Stands in for TAKEANY at a node that does not serve it. It asks each partition in turn, and
+     * between rounds waits in the one that was served last.
+     */
     private final class Sweep {
         private final GroupCommand.Take take;
         private final long deadlineNanos;
-        private final Promise<List<TakenEntry>> taken;
+        private final Promise<List<TakenEntry>> taken = Promise.promise();
 
-        Sweep(GroupCommand.Take take, long deadlineNanos, Promise<List<TakenEntry>> taken) {
+        Sweep(GroupCommand.Take take, long deadlineNanos) {
             this.take = take;
             this.deadlineNanos = deadlineNanos;
-            this.taken = taken;
         }
 
-        void start() {
-            PartitionCounts.Known known = counts.of(topic);
-            if (known != null && counts.ageMillis(known) < PartitionCounts.REFRESH_MILLIS) {
-                ask(known.count(), lastServed, 1);
-            } else {
-                counts.lookUp(topic).onComplete(count -> ask(count, lastServed, 1), taken::fail);
-            }
+        Future<List<TakenEntry>> start() {
+            currentCount().onComplete(count -> ask(count, lastServed, 1), taken::fail);
+            return taken.future();
         }
 
         private void ask(int count, int last, int step) {
             int partition = (last + step) % count;
             long millisLeft = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
             // With many partitions, a longer wait keeps the polls below 1,000 a second.
-            int waitMillis =
-                    step < count
-                            ? 0
-                            : (int)
-                                    Math.max(
-                                            0,
-                                            Math.min(
-                                                    millisLeft,
-                                                    Math.max(WAIT_SLICE_MILLIS, count)));
-            takeFrom(
-                            new GroupCommand.Take(
-                                    new Partition(topic, partition).name(),
-                                    name,
-                                    take.maxEntries(),
-                                    take.maxBytes(),
-                                    take.holdMillis(),
-                                    waitMillis))
+            long sliceMillis = Math.min(millisLeft, Math.max(WAIT_SLICE_MILLIS, count));
+            int waitMillis = step < count ? 0 : (int) Math.max(0, sliceMillis);
+            takeFrom(directed(take, new Partition(topic, partition).name(), waitMillis))
                     .onComplete(
                             answer -> {
                                 if (answer.failed() || !answer.result().isEmpty()) {

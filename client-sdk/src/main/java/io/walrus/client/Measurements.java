@@ -77,8 +77,8 @@ final class Measurements {
         if (!(reply instanceof Reply.Entries some) || some.entries().isEmpty()) {
             return List.of();
         }
-        if (command instanceof Command.GetCounted) {
-            // The first element is the number of missed entries.
+        if (command instanceof Command.GetCounted || command instanceof GroupCommand.TakeAny) {
+            // The first element is the number of missed entries, or their origin.
             return some.entries().subList(1, some.entries().size());
         }
         // Other requests use this form of reply for receipts.

@@ -148,7 +148,7 @@ final class MethodWording {
             case GROUP -> "TopicGroup.state";
             case GROUPMOV -> "TopicGroup.moveTo";
             case GROUPDEL -> "TopicGroup.delete";
-            case TAKE, TAKER -> "TopicGroup.take";
+            case TAKE, TAKER, TAKEANY -> "TopicGroup.take";
             case ACK -> "TopicGroup.acknowledge";
             case GIVEBACK -> "TopicGroup.giveBack";
             case EXTEND -> "TopicGroup.extend";

@@ -62,7 +62,7 @@ final class PendingRequest {
     /** Returns whether it is a take, or concerns taken entries outside a transaction. */
     boolean isWork() {
         return switch (command.verb()) {
-            case TAKE, TAKER, ACK, GIVEBACK, EXTEND -> true;
+            case TAKE, TAKER, TAKEANY, ACK, GIVEBACK, EXTEND -> true;
             default -> false;
         };
     }
@@ -72,7 +72,7 @@ final class PendingRequest {
      */
     boolean isTooLateToTake(long millisLeft) {
         return switch (command.verb()) {
-            case TAKE, TAKER, GET, GETB, GETM, GETR -> millisLeft < patienceMillis / 10;
+            case TAKE, TAKER, TAKEANY, GET, GETB, GETM, GETR -> millisLeft < patienceMillis / 10;
             default -> false;
         };
     }

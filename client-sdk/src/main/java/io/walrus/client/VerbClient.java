@@ -661,12 +661,13 @@ final class VerbClient implements WalrusClient {
     @Override
     public Future<Reply> send(Command command) {
         if (command instanceof PinnedCommand pinned
-                && (pinned.verb() == Verb.TAKE || pinned.verb() == Verb.TAKER)
+                && pinned.verb().group() == Verb.Group.WORK
                 && pinned.waitMillis() > 0) {
             return transport.sendApart(pinned);
         }
-        if (command instanceof GroupCommand.TakeRecords take && take.waitMillis() > 0) {
-            return transport.sendApart(Incarnation.ANY.pin(take));
+        if ((command instanceof GroupCommand.TakeRecords || command instanceof GroupCommand.TakeAny)
+                && command.waitMillis() > 0) {
+            return transport.sendApart(Incarnation.ANY.pin((GroupCommand) command));
         }
         return command instanceof GroupCommand.Take take && take.waitMillis() > 0
                 ? transport.sendApart(take)

@@ -152,7 +152,8 @@ public final class CommandWriter {
             return SMALL_BODY_BYTES_MAX + UTF8_BYTES_PER_CHAR_MAX * (long) auth.token().length();
         }
         if (command.unpinned() instanceof GroupCommand.OfReceipts some) {
-            return smallBytesMax(command) + some.receipts().size() * (long) Receipt.BYTES_MAX;
+            return smallBytesMax(command)
+                    + some.receipts().stream().mapToLong(Receipt::bytesMax).sum();
         }
         return smallBytesMax(command);
     }

@@ -239,6 +239,40 @@ public sealed interface GroupCommand extends Command.OnGroup {
     }
 
     /**
+     * Takes entries like {@link TakeRecords}, from whichever partition of a topic has some first.
+     * The topic must have several partitions.
+     *
+     * <p>The entries of a reply belong to one partition. They follow an element that holds its
+     * number and its ids for {@code FOR}, as little-endian {@code [i32 partition][i64 topicId][i64
+     * groupId]}. The request fails with {@code BUSY} if the node has no room for it to wait.
+     *
+     * @param first the partition to ask first, modulo their number
+     */
+    record TakeAny(Take take, int first) implements GroupCommand {
+        public TakeAny {
+            if (first < 0) {
+                throw new IllegalArgumentException(
+                        "the first partition must be at least 0, got " + first);
+            }
+        }
+
+        @Override
+        public String topic() {
+            return take.topic();
+        }
+
+        @Override
+        public String group() {
+            return take.group();
+        }
+
+        @Override
+        public int waitMillis() {
+            return take.waitMillis();
+        }
+    }
+
+    /**
      * Marks entries as done, so that they are never redelivered. This applies even if their hold
      * has expired and another worker has taken them.
      */

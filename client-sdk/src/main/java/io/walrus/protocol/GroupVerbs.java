@@ -111,6 +111,20 @@ final class GroupVerbs {
                                     .number(batches.codecs())
                                     .number(batches.enoughEntries()));
 
+    static final VerbRow<GroupCommand.TakeAny> TAKEANY =
+            new VerbRow<>(
+                    GroupCommand.TakeAny.class,
+                    Effect.ONCE,
+                    Group.WORK,
+                    Access.READ,
+                    ReplyForm.ENTRIES,
+                    "TAKEANY <topic> <group> <maxEntries> <maxBytes> <holdMillis> <waitMillis> <first>",
+                    in -> new GroupCommand.TakeAny(readTake(in), in.integer()),
+                    (any, out) -> {
+                        write(any.take(), out);
+                        out.number(any.first());
+                    });
+
     static final VerbRow<GroupCommand.Acknowledge> ACK =
             new VerbRow<>(
                     GroupCommand.Acknowledge.class,

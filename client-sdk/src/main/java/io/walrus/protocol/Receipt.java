@@ -24,9 +24,6 @@ public record Receipt(int segment, long offset, int deliveries, String why) {
     /** The maximum length of a reason, in characters. */
     public static final int WHY_CHARS_MAX = 200;
 
-    /** With the longest reason and the length in front, in bytes. */
-    static final int BYTES_MAX = EntriesFormat.LENGTH_BYTES + BYTES + 3 * WHY_CHARS_MAX;
-
     /**
      * Creates a receipt.
      *
@@ -70,6 +67,11 @@ public record Receipt(int segment, long offset, int deliveries, String why) {
                 bytes.getInt(0),
                 bytes.getLong(Integer.BYTES),
                 bytes.getInt(Integer.BYTES + Long.BYTES));
+    }
+
+    /** An upper bound for its size in a request, with the length in front. */
+    int bytesMax() {
+        return EntriesFormat.LENGTH_BYTES + BYTES + 3 * why.length();
     }
 
     /** Encodes this receipt, including its reason. */

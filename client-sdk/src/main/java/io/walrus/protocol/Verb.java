@@ -559,7 +559,8 @@ public enum Verb {
     READKEY(RecordVerbs.READKEY),
     CREATE(RecordVerbs.CREATE),
     APPENDK(RecordVerbs.APPENDK),
-    TAKEZ(GroupVerbs.TAKEZ);
+    TAKEZ(GroupVerbs.TAKEZ),
+    TAKEANY(GroupVerbs.TAKEANY);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

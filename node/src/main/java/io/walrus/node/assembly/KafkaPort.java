@@ -11,6 +11,8 @@ import io.walrus.node.options.ListenerOptions;
 import io.walrus.node.security.ConfiguredListeners;
 import io.walrus.text.HostPort;
 import java.util.HashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -92,6 +94,13 @@ public final class KafkaPort {
                 options.topicsMax(),
                 options.segmentBytesMax(),
                 (int) options.kafkaRebalanceDelayMillis());
+    }
+
+    CompletionStage<?> closeShareSessions() {
+        KafkaFrontEnd listener = frontEnd;
+        return listener == null
+                ? CompletableFuture.completedStage(null)
+                : listener.closeShareSessions();
     }
 
     /** Call it after the verticles have stopped. */

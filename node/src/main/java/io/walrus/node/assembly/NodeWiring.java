@@ -99,6 +99,8 @@ public final class NodeWiring {
     private static final System.Logger LOG = System.getLogger(NodeWiring.class.getName());
     private static final long LEASE_SYNC_MILLIS = 100;
     private static final long READY_MILLIS_MAX = 60_000;
+    private static final long SHARE_ACKS_MILLIS_MAX = 1_000;
+    private static final long SHARE_RETURN_MILLIS_MAX = 2_000;
     private static final long STORE_STOP_MILLIS_MAX = 1_000;
     private static final long CATALOG_FLUSH_MILLIS_MAX = 3_000;
     private static final long AUDIT_FLUSH_MILLIS_MAX = 2_000;
@@ -592,8 +594,13 @@ public final class NodeWiring {
         }
         // A handover stores a topic's cursor too, but there may be no node to hand over to.
         Future<Void> cursorsStored = storeCursors();
-        return Future.fromCompletionStage(
-                        membership.transferBeforeStop(), vertx.getOrCreateContext())
+        // Share consumers drop their acknowledgements once they see another leader.
+        CompletionStage<Void> transferred =
+                plane.requests()
+                        .leaderPins()
+                        .pauseAll(scheduler, SHARE_ACKS_MILLIS_MAX)
+                        .thenCompose(paused -> membership.transferBeforeStop());
+        return Future.fromCompletionStage(transferred, vertx.getOrCreateContext())
                 .eventually(() -> cursorsStored)
                 .otherwiseEmpty();
     }
@@ -618,7 +625,9 @@ public final class NodeWiring {
         security.stop();
         outOfMemory.stop();
         vertx.cancelTimer(diskTimer);
+        Future<Void> returned = awaitAtMost(SHARE_RETURN_MILLIS_MAX, kafka.closeShareSessions());
         return parts.stop(NodeParts.Stage.SERVICES)
+                .eventually(() -> returned)
                 .eventually(this::stopMaintenance)
                 .eventually(() -> parts.stop(NodeParts.Stage.CONSOLE))
                 .eventually(() -> parts.stop(NodeParts.Stage.LISTENERS))
@@ -652,10 +661,11 @@ public final class NodeWiring {
     }
 
     /** A store or a disk that hangs must not keep the node from stopping. */
-    private Future<Void> awaitAtMost(long millis, CompletionStage<Void> stopped) {
+    private Future<Void> awaitAtMost(long millis, CompletionStage<?> stopped) {
         return Future.fromCompletionStage(
                         scheduler.within(millis, stopped, TimeoutException::new),
                         vertx.getOrCreateContext())
+                .<Void>mapEmpty()
                 .otherwiseEmpty();
     }
 

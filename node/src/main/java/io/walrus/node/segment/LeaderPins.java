@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * The partitions that have share consumers on this node. Kafka's share consumers drop their
  * acknowledgements when they see another leader, so these partitions stay here at rollovers, and
  * rebalancing moves them only while no consumer holds a record. A node that fails, drains or runs
- * out of space still hands them over at once.
+ * out of space still hands them over at once, and one that stops waits only briefly.
  *
  * <p>Thread-safe. The lock guards the pins, the postponed moves and the version, and is never held
  * during a call to a {@link Pin}.
@@ -50,6 +50,7 @@ public final class LeaderPins {
     private final Set<Long> postponedIds = new HashSet<>();
     private final Map<Long, Long> pausedNanosById = new ConcurrentHashMap<>();
     private long version;
+    private volatile boolean isStopping;
 
     /** Pins a partition until each of its pins has been released. */
     public synchronized void pin(StoredTopic partition, Pin pin) {
@@ -78,10 +79,22 @@ public final class LeaderPins {
         return version;
     }
 
-    /** Returns whether share consumers must get no records, because the partition is moving. */
+    /**
+     * Returns whether share consumers must get no records, because the partition is moving or the
+     * node stops.
+     */
     public boolean isPaused(StoredTopic partition, long nowNanos) {
         Long pausedNanos = pausedNanosById.get(partition.id());
-        return pausedNanos != null && nowNanos - pausedNanos < PAUSE_NANOS_MAX;
+        return isStopping || (pausedNanos != null && nowNanos - pausedNanos < PAUSE_NANOS_MAX);
+    }
+
+    /** Ends all deliveries, and completes once no consumer holds a record, or at the timeout. */
+    public CompletionStage<?> pauseAll(Scheduler scheduler, long millisMax) {
+        isStopping = true;
+        return awaitIdle(
+                this::allPins,
+                scheduler,
+                scheduler.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millisMax));
     }
 
     /**
@@ -94,23 +107,27 @@ public final class LeaderPins {
             StoredTopic partition, Scheduler scheduler, Supplier<CompletionStage<Void>> move) {
         long pausedNanos = scheduler.nanoTime();
         pausedNanosById.put(partition.id(), pausedNanos);
-        return awaitIdle(partition, scheduler, pausedNanos)
+        return awaitIdle(() -> pinsOf(partition), scheduler, pausedNanos + WAIT_NANOS_MAX)
                 .thenCompose(isIdle -> isIdle ? move.get() : postponeMove(partition, scheduler))
                 .whenComplete((done, failure) -> pausedNanosById.remove(partition.id()));
     }
 
     private CompletionStage<Boolean> awaitIdle(
-            StoredTopic partition, Scheduler scheduler, long pausedNanos) {
+            Supplier<List<Pin>> pins, Scheduler scheduler, long deadlineNanos) {
         long nowNanos = scheduler.nanoTime();
-        if (nowNanos - pausedNanos >= WAIT_NANOS_MAX) {
+        if (nowNanos - deadlineNanos >= 0) {
             return CompletableFuture.completedStage(false);
         }
-        if (pinsOf(partition).stream().noneMatch(pin -> pin.isBusy(nowNanos))) {
+        if (pins.get().stream().noneMatch(pin -> pin.isBusy(nowNanos))) {
             return CompletableFuture.completedStage(true);
         }
         return scheduler
                 .delay(CHECK_MILLIS)
-                .thenCompose(waited -> awaitIdle(partition, scheduler, pausedNanos));
+                .thenCompose(waited -> awaitIdle(pins, scheduler, deadlineNanos));
+    }
+
+    private synchronized List<Pin> allPins() {
+        return pinsById.values().stream().flatMap(Set::stream).toList();
     }
 
     private synchronized List<Pin> pinsOf(StoredTopic partition) {

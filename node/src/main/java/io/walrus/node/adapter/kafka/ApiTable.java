@@ -27,6 +27,9 @@ final class ApiTable {
      */
     private static final short TRANSACTION_VERSION_MAX = 2;
 
+    /** KIP-932: tools read this feature to find out whether share groups are enabled. */
+    private static final String SHARE_VERSION = "share.version";
+
     private final IntSupplier featureLevel;
     private final Map<ApiKeys, KafkaApi> apis = new EnumMap<>(ApiKeys.class);
 
@@ -74,19 +77,24 @@ final class ApiTable {
         if (level < FeatureLevel.RECOVERY) {
             return reply;
         }
+        addFeature(reply, TRANSACTION_VERSION, TRANSACTION_VERSION_MAX);
+        addFeature(reply, SHARE_VERSION, (short) 1);
+        return reply.setFinalizedFeaturesEpoch(level);
+    }
+
+    private static void addFeature(ApiVersionsResponseData reply, String name, short version) {
         reply.supportedFeatures()
                 .add(
                         new ApiVersionsResponseData.SupportedFeatureKey()
-                                .setName(TRANSACTION_VERSION)
+                                .setName(name)
                                 .setMinVersion((short) 1)
-                                .setMaxVersion(TRANSACTION_VERSION_MAX));
+                                .setMaxVersion(version));
         reply.finalizedFeatures()
                 .add(
                         new ApiVersionsResponseData.FinalizedFeatureKey()
-                                .setName(TRANSACTION_VERSION)
-                                .setMinVersionLevel(TRANSACTION_VERSION_MAX)
-                                .setMaxVersionLevel(TRANSACTION_VERSION_MAX));
-        return reply.setFinalizedFeaturesEpoch(level);
+                                .setName(name)
+                                .setMinVersionLevel(version)
+                                .setMaxVersionLevel(version));
     }
 
     private static ApiVersion range(ApiKeys key, int min, int max) {

@@ -141,7 +141,8 @@ final class KafkaConnection implements FrameReader.Owner {
                         authentication,
                         client,
                         eventLoop,
-                        throttle);
+                        throttle,
+                        shared.log());
         this.openedNanos = shared.clock().nanoTime();
         this.activeNanos = openedNanos;
         this.partialSinceNanos = openedNanos;

@@ -25,6 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executor;
 import java.util.function.IntPredicate;
@@ -51,6 +53,7 @@ public final class KafkaListener implements KafkaFrontEnd {
 
     private final Deque<Runnable> closers = new ConcurrentLinkedDeque<>();
     private volatile KafkaVerticle.@Nullable Shared shared;
+    private volatile @Nullable DataApis data;
 
     /** Fails unless it runs with the classes of Kafka that it was compiled against. */
     public KafkaListener() throws IOException {
@@ -127,7 +130,9 @@ public final class KafkaListener implements KafkaFrontEnd {
                         groupThread,
                         random);
         List<KafkaApi> apis = new ArrayList<>(new AdminApis(services).apis());
-        apis.addAll(new DataApis(services).apis());
+        var dataApis = new DataApis(services);
+        data = dataApis;
+        apis.addAll(dataApis.apis());
         var groups = new GroupApis(services);
         closers.push(groups::close);
         apis.addAll(groups.apis());
@@ -158,6 +163,14 @@ public final class KafkaListener implements KafkaFrontEnd {
     @Override
     public Deployable newVerticle(ListeningPort port) {
         return new KafkaVerticle(Objects.requireNonNull(shared), port);
+    }
+
+    @Override
+    public CompletionStage<?> closeShareSessions() {
+        DataApis opened = data;
+        return opened == null
+                ? CompletableFuture.completedStage(null)
+                : opened.closeShareSessions();
     }
 
     @Override

@@ -99,6 +99,7 @@ final class RequestRunner {
     private final ListenerName listener;
     private final KafkaAudit audit = new KafkaAudit();
     private final Interceptor interceptor;
+    private final ConnectionLog log;
     private ClientInformation library = ClientInformation.EMPTY;
     private boolean isLibrdkafkaSendingOffsets;
 
@@ -110,8 +111,10 @@ final class RequestRunner {
             Authentication authentication,
             Client client,
             Executor eventLoop,
-            Interceptor interceptor) {
+            Interceptor interceptor,
+            ConnectionLog log) {
         this.interceptor = interceptor;
+        this.log = log;
         this.apis = apis;
         this.view = view;
         this.limits = limits;
@@ -368,6 +371,7 @@ final class RequestRunner {
             }
             if (reply instanceof KafkaReply.Message message) {
                 interceptor.onReply(request, message.message());
+                log.onReply(request, message.message());
                 return new Result(encode(request, message.message()), null, message.release());
             }
             return new Result(

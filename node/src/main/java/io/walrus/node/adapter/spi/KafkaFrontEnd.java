@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -60,6 +61,9 @@ public interface KafkaFrontEnd {
 
     /** Returns a verticle that listens on the port. Deploy one for each event loop. */
     Deployable newVerticle(ListeningPort port);
+
+    /** Gives back the records that share consumers hold, because the node is stopping. */
+    CompletionStage<?> closeShareSessions();
 
     /** Releases what {@link #open} has created, which may block. */
     void close();

@@ -1,5 +1,8 @@
 package io.walrus.node.adapter.tcp;
 
+import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.TakeOrigin;
+import io.walrus.node.adapter.verb.GroupRequests;
 import io.walrus.node.adapter.verb.NativeVerbs;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.security.access.Rights;
@@ -8,7 +11,6 @@ import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.GroupCommand.GiveBack;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
@@ -71,16 +73,28 @@ final class DeliveryRights {
 
     /** If this fails, the entries are redelivered when their hold expires. */
     private void giveBack(Command sent, GroupCommand take, Reply.Entries taken) {
-        List<Receipt> receipts =
-                taken.entries().stream()
-                        .map(entry -> Receipt.of(entry).because(GiveBack.UNHANDLED))
-                        .toList();
-        var giveBack = new GiveBack(Partition.of(take.topic()).name(), take.group(), 0, receipts);
-        Command request =
-                sent instanceof PinnedCommand pinned
-                        ? new PinnedCommand(pinned.topicId(), pinned.groupId(), giveBack)
-                        : giveBack;
+        Command request;
+        if (take instanceof GroupCommand.TakeAny) {
+            TakeOrigin origin = TakeOrigin.of(taken.entries());
+            var partition = new Partition(take.topic(), origin.partition());
+            request =
+                    new PinnedCommand(
+                            origin.topicId(),
+                            origin.groupId(),
+                            giveBackOf(partition, take, TakeOrigin.entriesOf(taken.entries())));
+        } else {
+            GiveBack giveBack = giveBackOf(Partition.of(take.topic()), take, taken.entries());
+            request =
+                    sent instanceof PinnedCommand pinned
+                            ? new PinnedCommand(pinned.topicId(), pinned.groupId(), giveBack)
+                            : giveBack;
+        }
         verbs.answer(request, false, () -> true, reply -> {});
+    }
+
+    private static GiveBack giveBackOf(
+            Partition partition, GroupCommand take, List<Buffer> entries) {
+        return new GiveBack(partition.name(), take.group(), 0, GroupRequests.unhandled(entries));
     }
 
     /** A change that has started is completed, and its sender has to learn the outcome. */
@@ -91,6 +105,6 @@ final class DeliveryRights {
     }
 
     private static boolean isTake(Verb verb) {
-        return verb == Verb.TAKE || verb == Verb.TAKER;
+        return verb == Verb.TAKE || verb == Verb.TAKER || verb == Verb.TAKEANY;
     }
 }

@@ -50,11 +50,12 @@ public final class ClientRequests {
     private final MetadataService metadata;
     private final WholeTopics wholeTopics;
 
-    ClientRequests(Router router, WaitHandlers waits, MetadataService metadata) {
+    ClientRequests(
+            Router router, WaitHandlers waits, GroupHandlers groups, MetadataService metadata) {
         this.router = router;
 
         this.metadata = metadata;
-        this.wholeTopics = new WholeTopics(router, waits, metadata);
+        this.wholeTopics = new WholeTopics(router, waits, groups, metadata);
     }
 
     /** Returns the stored name of the partition that a valid name addresses, or begins with. */

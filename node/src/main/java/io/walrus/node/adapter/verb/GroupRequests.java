@@ -8,6 +8,7 @@ import io.walrus.node.operation.group.Groups;
 import io.walrus.node.operation.group.TakeOptions;
 import io.walrus.node.operation.plane.PeerCalls;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -26,6 +27,13 @@ public final class GroupRequests {
             GroupCommand command,
             BooleanSupplier isConnected) {
         return groups.onCoordinator(own, topic, group -> answer(group, command, isConnected));
+    }
+
+    /** Returns the receipts with which to give back taken entries that no worker has seen. */
+    public static List<Receipt> unhandled(List<Buffer> taken) {
+        return taken.stream()
+                .map(entry -> Receipt.of(entry).because(GroupCommand.GiveBack.UNHANDLED))
+                .toList();
     }
 
     private static CompletionStage<Reply> answer(

@@ -28,10 +28,14 @@ public final class NativeVerbs {
     private final ClientRequests clients;
 
     public NativeVerbs(
-            Router router, MetadataService metadata, VerbTable table, WaitHandlers waits) {
+            Router router,
+            MetadataService metadata,
+            VerbTable table,
+            WaitHandlers waits,
+            GroupHandlers groups) {
         this.router = router;
         this.table = table;
-        this.clients = new ClientRequests(router, waits, metadata);
+        this.clients = new ClientRequests(router, waits, groups, metadata);
     }
 
     /**

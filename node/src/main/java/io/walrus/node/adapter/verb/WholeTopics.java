@@ -2,6 +2,7 @@ package io.walrus.node.adapter.verb;
 
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.operation.plane.PeerCalls;
 import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.PartitionTurns;
 import io.walrus.node.routing.PeerCall;
@@ -15,6 +16,7 @@ import io.walrus.node.task.Requester;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandParser;
+import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
@@ -43,14 +45,16 @@ final class WholeTopics {
     private final Router router;
 
     private final WaitHandlers waits;
+    private final GroupHandlers groups;
     private final MetadataService metadata;
 
     private final PartitionTurns readTurns = new PartitionTurns();
 
-    WholeTopics(Router router, WaitHandlers waits, MetadataService metadata) {
+    WholeTopics(Router router, WaitHandlers waits, GroupHandlers groups, MetadataService metadata) {
         this.router = router;
 
         this.waits = waits;
+        this.groups = groups;
         this.metadata = metadata;
     }
 
@@ -66,6 +70,8 @@ final class WholeTopics {
         } else if (command instanceof RecordCommand.WaitAny
                 || (command instanceof Command.Wait wait && wait.isAtSharedCursor())) {
             waits.awaitAny(partitions, router.request(command, requester, answer));
+        } else if (command instanceof GroupCommand.TakeAny any) {
+            Answer.of(answer).completeWith(PeerCalls.TAKEN, groups.takeAny(any, requester));
         } else if (WholeTopicGroups.covers(command)) {
             new WholeTopicGroups(router, metadata, requester.chargedUser()).answer(sent, answer);
         } else if (command instanceof Command.Roll

@@ -394,8 +394,7 @@ public final class DataPlaneWiring {
         var offsets = new RoutedOffsets(metadata, reads, counter);
         var trims = new TrimLimits(metadata, dataPlane, transactions, partitionTransactions);
         var routedGroups = new RoutedGroups(metadata, changes, groups, bounds, router.lookup());
-        this.queues =
-                new RoutedQueues(router, metadata, routedGroups, waiters, watches, clockNanos);
+        this.queues = new RoutedQueues(router, metadata, routedGroups, waiters, watches, scheduler);
         limits.watch(Limit.WAITING_TAKES, queues::usedRatio);
         this.removals = new RoutedRemovals(router, metadata, changes, retention, offsets, trims);
         var routedReads = new RoutedReads(metadata, reads, transactions, dataPlane);
@@ -407,6 +406,9 @@ public final class DataPlaneWiring {
         var registration =
                 new StoreRegistration(self.nodeId(), metadata, store.remote(), scheduler);
 
+        var groupHandlers =
+                new GroupHandlers(
+                        groups, routedGroups, queues, router, dataPlane, metadata, clockNanos);
         var table = new VerbTable(router.routes());
         table.fill(
                 waits,
@@ -415,7 +417,7 @@ public final class DataPlaneWiring {
                 new OffsetHandlers(offsets),
                 new SharedCursorHandlers(cursors, new CursorSkip(metadata, cursors, reads, bounds)),
                 new NamedCursorHandlers(named, delegations),
-                new GroupHandlers(groups, routedGroups, queues, router, clockNanos),
+                groupHandlers,
                 new CommitHandlers(kafkaGroups),
                 new TransactionHandlers(
                         transactions,
@@ -437,7 +439,7 @@ public final class DataPlaneWiring {
                         new BackupPauses(
                                 self, metadata, peers, cleaner::pause, transactions::pauseCommits),
                         restores));
-        this.verbs = new NativeVerbs(router, metadata, table, waits);
+        this.verbs = new NativeVerbs(router, metadata, table, waits, groupHandlers);
 
         var replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);

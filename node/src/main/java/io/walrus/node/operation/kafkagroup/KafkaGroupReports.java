@@ -49,9 +49,7 @@ public final class KafkaGroupReports {
 
     /** Returns the topics that determine the rights on a group. Fails if they are not known. */
     CompletionStage<Set<String>> topicsOf(StoredOffsets stored, String group) {
-        if (stored.state().isEmpty()) {
-            return CompletableFuture.completedStage(Set.of());
-        }
+
         return topicFinder
                 .apply(stored, group)
                 .exceptionally(

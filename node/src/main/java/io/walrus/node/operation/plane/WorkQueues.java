@@ -4,12 +4,12 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.node.operation.group.GroupSettings;
 import io.walrus.node.operation.group.TakeOptions;
+import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Requester;
 import io.walrus.protocol.Receipt;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 
 /**
  * The part of the {@link DataPlane} that works on groups, under the same contract. A change
@@ -44,21 +44,38 @@ public interface WorkQueues {
      */
     CompletionStage<List<Buffer>> take(WorkQueue queue, TakeOptions options, Requester requester);
 
-    /**
-     * Waits in line with the group's other workers, and repeats an attempt whenever there may be an
-     * entry for it.
-     *
-     * @param attempt calls {@link #take}. Attempts never overlap, and the result waits for the last
-     *     one
-     * @param ended ends the waiting early
-     * @return the first entries that an attempt has returned, or none
-     */
-    CompletionStage<List<Buffer>> await(
-            WorkQueue queue,
-            int millisMax,
-            Requester requester,
-            Supplier<CompletionStage<List<Buffer>>> attempt,
-            CompletionStage<?> ended);
+    /** One of the queues in which a request waits. */
+    interface Source {
+        WorkQueue queue();
+
+        /** Calls {@link #take}, and keeps the entries. Attempts in one queue never overlap. */
+        CompletionStage<List<Buffer>> attempt();
+
+        /** Receives the reason why this queue cannot be said to be empty. */
+        void onRefused(RefusedException refusal);
+    }
+
+    /** A request that waits in line with the other workers of each of its queues. */
+    interface Wait {
+        /**
+         * Repeats an attempt in a queue whenever there may be an entry for it.
+         *
+         * @param attemptsMax how many attempts may be in flight. One that takes very long stops
+         *     counting, so its entries may arrive too late, and must then be given back
+         * @return completes after {@link #end} or at the timeout, and never fails
+         */
+        CompletionStage<?> start(List<? extends Source> sources, int attemptsMax, int millisMax);
+
+        /** Starts no further attempts. */
+        void end();
+
+        boolean isEnded();
+
+        /** Ends the wait once one of these other queues may have entries, and its own have none. */
+        void endIfAnyHasWork(List<WorkQueue> others, int millisMax);
+    }
+
+    Wait newWait(Requester requester);
 
     /** Finishes entries, even if their hold has expired. */
     CompletionStage<Void> acknowledge(WorkQueue queue, List<Receipt> receipts);

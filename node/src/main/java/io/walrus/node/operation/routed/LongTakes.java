@@ -83,6 +83,10 @@ final class LongTakes {
         return (double) count.get() / WAITING_MAX;
     }
 
+    boolean hasPlentyOfRoomFor(int workers) {
+        return count.get() + workers <= WAITING_MAX / 2;
+    }
+
     /**
      * Returns a worker that has yet to be started.
      *
@@ -138,7 +142,11 @@ final class LongTakes {
             return result;
         }
 
-        void start() {
+        /**
+         * @param isKnownEmpty whether a watch has been silent since the coordinator's last answer,
+         *     so that it need not be asked before the waiting
+         */
+        void start(boolean isKnownEmpty) {
             int free = WAITING_MAX - count.incrementAndGet();
             Optional<String> refusal =
                     free < 0
@@ -149,6 +157,10 @@ final class LongTakes {
             if (refusal.isPresent()) {
                 count.decrementAndGet();
                 result.completeExceptionally(new RefusedException(ErrorCode.BUSY, refusal.get()));
+                return;
+            }
+            if (isKnownEmpty) {
+                queue(null);
                 return;
             }
             // The first question does not queue: many workers get entries at the same time.
@@ -166,7 +178,7 @@ final class LongTakes {
             leave();
         }
 
-        private void queue(Outcome outcome) {
+        private void queue(@Nullable Outcome outcome) {
             Line line =
                     lines.compute(
                             state,
@@ -240,7 +252,7 @@ final class LongTakes {
         /** The outcome for requests whose time is up before it is their turn. */
         private Outcome latest = Outcome.EMPTY;
 
-        private long latestNanos;
+        private long latestNanos = clockNanos.getAsLong() - RECENT_NANOS;
 
         Line(String topic, String state) {
             this.state = state;
@@ -251,9 +263,11 @@ final class LongTakes {
                     .on(Event.WORK, topic, () -> {});
         }
 
-        synchronized void add(Worker worker, Outcome outcome) {
+        synchronized void add(Worker worker, @Nullable Outcome outcome) {
             queue.put(worker.number, worker);
-            note(outcome);
+            if (outcome != null) {
+                note(outcome);
+            }
         }
 
         private void wake() {

@@ -20,12 +20,13 @@ import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.routing.wait.Watches;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Requester;
+import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Receipt;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.LongSupplier;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -39,6 +40,7 @@ public final class RoutedQueues implements WorkQueues {
     private final Waiters waiters;
     private final Watches watches;
     private final LongTakes waiting;
+    private final Scheduler scheduler;
 
     public RoutedQueues(
             Router router,
@@ -46,14 +48,15 @@ public final class RoutedQueues implements WorkQueues {
             RoutedGroups routed,
             Waiters waiters,
             Watches watches,
-            LongSupplier clockNanos) {
+            Scheduler scheduler) {
         this.router = router;
         this.metadata = metadata;
         this.routed = routed;
 
         this.waiters = waiters;
         this.watches = watches;
-        this.waiting = new LongTakes(this::watchCoordinator, waiters, clockNanos);
+        this.scheduler = scheduler;
+        this.waiting = new LongTakes(this::watchCoordinator, waiters, scheduler::nanoTime);
     }
 
     /** The share of the limit on waiting workers that is in use. */
@@ -106,33 +109,71 @@ public final class RoutedQueues implements WorkQueues {
         return router.callAtOnce(PeerCalls.take(queue, asked, 0), requester);
     }
 
-    /** The call is never forwarded, so its limits mean nothing. Health reports it as a TAKER. */
     @Override
-    public CompletionStage<List<Buffer>> await(
+    public Wait newWait(Requester requester) {
+        return new QueuesWait(this, scheduler, requester);
+    }
+
+    /** Whether a take in this many queues would leave half of the places in the lines to others. */
+    public boolean hasRoomToWaitIn(int queues) {
+        return waiting.hasPlentyOfRoomFor(queues);
+    }
+
+    /**
+     * Waits in one line. The call is never forwarded, so its limits mean nothing. Health reports it
+     * as a TAKER.
+     */
+    CompletionStage<List<Buffer>> await(
             WorkQueue queue,
             int millisMax,
             Requester requester,
             Supplier<CompletionStage<List<Buffer>>> attempt,
+            boolean isKnownEmpty,
             CompletionStage<?> ended) {
         return call(
                 PeerCalls.take(queue, new TakeOptions(1, 1, 1, true), millisMax),
                 requester,
                 (topic, call) -> {
-                    LongTakes.Worker worker = join(topic, queue.group(), call, attempt);
+                    LongTakes.Worker worker = newWorker(topic, queue.group(), call, attempt);
+                    worker.start(isKnownEmpty);
                     Stages.onSuccess(ended, now -> worker.end());
                 });
     }
 
-    /** Like {@link #await}, for a call that has been routed and has a time to wait. */
+    /** Whether a queue was empty when it was last asked, and will signal when that changes. */
+    boolean isWatched(WorkQueue queue) {
+        String state = stateOf(queue);
+        return metadata.view()
+                .topic(state)
+                .filter(own -> watches.isWatchingGroup(own.lastSegment().leaderNode(), state))
+                .isPresent();
+    }
+
+    /** Completes when one of the queues may have entries, or at the timeout. It takes none. */
+    CompletionStage<Void> awaitWork(List<WorkQueue> queues, int millisMax, BooleanSupplier isOver) {
+        List<String> states = queues.stream().map(RoutedQueues::stateOf).toList();
+        states.forEach(this::watchCoordinator);
+        return waiters.until(
+                Waiters.Event.WORK,
+                states,
+                () -> isOver.getAsBoolean() || !queues.stream().allMatch(this::isWatched),
+                millisMax);
+    }
+
+    private static String stateOf(WorkQueue queue) {
+        return new GroupTopic(queue.partition().id(), queue.group()).name();
+    }
+
+    /** Waits in one line, for a call that has been routed and has a time to wait. */
     public void waitInLine(
             TopicMetadata topic,
             String group,
             Call<List<Buffer>> call,
             Supplier<CompletionStage<List<Buffer>>> attempt) {
-        join(topic, group, call, attempt);
+        newWorker(topic, group, call, attempt).start(false);
     }
 
-    private LongTakes.Worker join(
+    private LongTakes.Worker newWorker(
             TopicMetadata topic,
             String group,
             Call<List<Buffer>> call,
@@ -146,7 +187,6 @@ public final class RoutedQueues implements WorkQueues {
                         call.requester(),
                         attempt);
         call.finishWith(worker.result());
-        worker.start();
         return worker;
     }
 

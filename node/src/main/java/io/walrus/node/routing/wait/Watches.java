@@ -122,6 +122,11 @@ public final class Watches {
         watch(coordinator, state, GROUP_SEGMENT, 0);
     }
 
+    /** Whether work for a group has not been signalled yet, and will be. */
+    public boolean isWatchingGroup(int coordinator, String state) {
+        return isWatching(coordinator, state, GROUP_SEGMENT, 0);
+    }
+
     /** Signals {@link Event#WORK} on every node, whether or not the group has an entry. */
     public void signalGroupEverywhere(String state) {
         var signal = new Item(true, state, GROUP_SEGMENT, 0);

@@ -111,6 +111,7 @@ final class VerbRights {
                     TXCURSOR,
                     TAKE,
                     TAKER,
+                    TAKEANY,
                     ACK,
                     TXACK,
                     GIVEBACK,

@@ -57,7 +57,8 @@ class KafkaFuzzTest {
                                 false,
                                 () -> true),
                         Runnable::run,
-                        (request, reply) -> {});
+                        (request, reply) -> {},
+                        new ConnectionLog(() -> 0));
         private final List<ByteBuffer> replies = new ArrayList<>();
 
         List<ByteBuffer> feed(byte[] stream, int readBytes) {

@@ -220,7 +220,7 @@ class LongTakesTest {
                             return entries;
                         });
         Answer.of(replies::add).completeWith(PeerCalls.TAKEN, worker.result());
-        worker.start();
+        worker.start(false);
         return worker;
     }
 }

@@ -91,7 +91,7 @@ final class ClusterCalls {
     }
 
     GroupConfigs groupConfigs() {
-        return new GroupConfigs(services, request.rights(), this::call);
+        return new GroupConfigs(services, request, this::call);
     }
 
     CompletionStage<Void> propose(MetadataCommand command) {

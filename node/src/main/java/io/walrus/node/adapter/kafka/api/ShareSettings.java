@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param heldMax the number of records that one consumer may hold in one partition
  * @param deliveriesMax empty unless it is set, so that an existing queue keeps its own limit
  * @param start the value of {@code share.auto.offset.reset}
+ * @param topics those that any member subscribes to, if they are known
  */
 public record ShareSettings(
         int sessionMillis,
@@ -29,11 +30,16 @@ public record ShareSettings(
         int heldMax,
         boolean mayRenew,
         OptionalInt deliveriesMax,
-        String start) {
+        String start,
+        List<String> topics) {
     public static final ShareSettings DEFAULT = of(Map.of());
 
     /** Takes configs that were validated when they were stored. */
     public static ShareSettings of(Map<String, String> configs) {
+        return of(configs, List.of());
+    }
+
+    private static ShareSettings of(Map<String, String> configs, List<String> topics) {
         var parsed = new GroupConfig(configs);
         return new ShareSettings(
                 parsed.shareSessionTimeoutMs(),
@@ -44,7 +50,8 @@ public record ShareSettings(
                 configs.containsKey(GroupConfig.SHARE_DELIVERY_COUNT_LIMIT_CONFIG)
                         ? OptionalInt.of(parsed.shareDeliveryCountLimit())
                         : OptionalInt.empty(),
-                parsed.getString(GroupConfig.SHARE_AUTO_OFFSET_RESET_CONFIG));
+                parsed.getString(GroupConfig.SHARE_AUTO_OFFSET_RESET_CONFIG),
+                topics);
     }
 
     /** Returns when a hold ends that begins at this time. */
@@ -64,7 +71,7 @@ public record ShareSettings(
                                                 group,
                                                 List.of(),
                                                 Shares.EXEMPT)
-                                        .thenApply(stored -> of(stored.configs())))
+                                        .thenApply(stored -> of(stored.configs(), stored.topics())))
                 .orElseGet(() -> CompletableFuture.completedStage(DEFAULT));
     }
 

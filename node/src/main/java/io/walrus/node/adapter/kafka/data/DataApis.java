@@ -47,6 +47,11 @@ public final class DataApis {
                         request -> new ProducerQuery(services, request).start()));
     }
 
+    /** Gives back the records that share consumers hold, and delivers no more. */
+    public CompletionStage<?> closeShareSessions() {
+        return shares.closeAll();
+    }
+
     private CompletionStage<KafkaReply> produce(KafkaRequest request) {
         Decompression decompression =
                 decompressions.computeIfAbsent(Thread.currentThread(), loop -> new Decompression());

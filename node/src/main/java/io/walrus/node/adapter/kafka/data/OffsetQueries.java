@@ -10,6 +10,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Answers ListOffsets and OffsetForLeaderEpoch, one partition after the other. Any node answers,
  * because applications see the errors of these requests.
  */
-final class OffsetQueries {
+public final class OffsetQueries {
 
     /** The first version of ListOffsets whose reply has an epoch. */
     private static final int VERSION_WITH_EPOCH = 4;
@@ -55,6 +56,23 @@ final class OffsetQueries {
     OffsetQueries(KafkaServices services) {
         this.services = services;
         this.search = new TimestampSearch(services);
+    }
+
+    /** Returns the offset that ListOffsets finds for a timestamp, or the end if it finds none. */
+    public static CompletionStage<Long> offsetAt(
+            KafkaServices services,
+            KafkaRequest request,
+            TopicMetadata partition,
+            long timestampMillis) {
+        var search = new TimestampSearch(services);
+        Function<PartitionReads.Extent, CompletionStage<Long>> find =
+                extent ->
+                        search.find(extent.partition(), extent.stable(), timestampMillis, request)
+                                .thenApply(
+                                        found ->
+                                                found.map(TimestampSearch.Found::topicOffset)
+                                                        .orElse(extent.stable()));
+        return new PartitionReads(services, request).readCurrent(partition, find);
     }
 
     CompletionStage<ListOffsetsResponseData> listOffsets(KafkaRequest request) {

@@ -22,15 +22,14 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.read.TopicOffsets;
 import io.walrus.node.storage.read.RecordSink.Isolation;
-import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Requester;
 import io.walrus.node.task.Reservation;
-import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Receipt;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +38,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
@@ -52,10 +51,11 @@ import org.apache.kafka.common.requests.ApiError;
 /**
  * Takes the records for one ShareFetch, and collects its reply.
  *
- * <p>The request waits in the line of each of its queues, beside the native workers. A few queues
- * may be asked at once, each for an equal part of the request's limits. The first records end the
- * waiting, and the reply includes those of the attempts that are in flight. Whatever is taken is
- * either sent or given back.
+ * <p>The request waits in the line of each of its queues, beside the native workers. Under a
+ * backlog, it asks one at a time with its whole limits, so that batches stay whole. If recent takes
+ * were small, it asks several at once, each for an equal part. The first records end the waiting,
+ * and the reply includes those of the attempts that are in flight. Whatever is taken is either sent
+ * or given back.
  *
  * <p>The node asks each queue's coordinator, so it redirects a consumer only while that holds no
  * records of the partition. Any thread may call; the lock guards the results, and is taken before
@@ -83,13 +83,41 @@ final class ShareFetch {
      */
     private static final int PAUSE_MILLIS = 500;
 
-    /** How long a reply that has records waits for the other attempts. */
-    private static final int GRACE_MILLIS = 1_000;
-
-    private record Source(PartitionId key, TopicMetadata partition, WorkQueue queue) {}
+    /** Slows down the early replies that a consumer with another subscription would get in vain. */
+    private static final int OTHER_TOPICS_DELAY_MILLIS = 10;
 
     /** The part of the request's limits that one attempt may use. */
     private record Portion(int records, int bytes) {}
+
+    /** A partition that can be asked. */
+    private record Source(PartitionId key, TopicMetadata partition, WorkQueue queue) {}
+
+    private final class Attempts implements WorkQueues.Source {
+        private final Source source;
+        private final Portion portion;
+
+        Attempts(Source source, Portion portion) {
+            this.source = source;
+            this.portion = portion;
+        }
+
+        @Override
+        public WorkQueue queue() {
+            return source.queue();
+        }
+
+        @Override
+        public CompletionStage<List<Buffer>> attempt() {
+            return ShareFetch.this.attempt(source, portion);
+        }
+
+        @Override
+        public void onRefused(RefusedException refusal) {
+            if (refusal.code() != ErrorCode.AT_LIMIT) {
+                fail(source.key(), new ApiError(Partitions.readError(refusal), refusal.message()));
+            }
+        }
+    }
 
     private final KafkaServices services;
     private final KafkaRequest request;
@@ -99,14 +127,17 @@ final class ShareFetch {
     private final WorkQueues queues;
     private final FetchReads reads;
     private final Requester requester;
+    private final WorkQueues.Wait wait;
     private final Reservation replyMemory;
     private final Map<PartitionId, PartitionData> results = new LinkedHashMap<>();
 
     private final List<FetchedRecords> encoded = new ArrayList<>();
     private volatile boolean hasReplied;
 
-    /** Completes once there is a reason to reply. */
-    private final CompletableFuture<Void> hasNews = new CompletableFuture<>();
+    private int sentRecords;
+
+    /** The size of the largest take, where one that has used up its portion counts as unlimited. */
+    private int takeRecordsMax;
 
     ShareFetch(
             KafkaServices services,
@@ -126,6 +157,7 @@ final class ShareFetch {
                         () -> !hasReplied && request.isConnected() && !session.isClosed(),
                         request.rights()::chargedUser,
                         request.requester()::awaitStore);
+        this.wait = queues.newWait(requester);
         this.replyMemory =
                 request.memory().newReservation(services.memory().budget(NodeMemory.Use.REPLIES));
     }
@@ -159,8 +191,8 @@ final class ShareFetch {
         var partitions = new Partitions(services, request);
         List<Source> sources =
                 keys.stream().flatMap(key -> sourceOf(partitions, key).stream()).toList();
-        int attempts =
-                Math.max(1, Math.min(ATTEMPTS_MAX, Math.min(sources.size(), data.maxRecords())));
+        int fitting = data.maxRecords() / session.expectedTakeRecords();
+        int attempts = Math.max(1, Math.min(ATTEMPTS_MAX, Math.min(sources.size(), fitting)));
         var portion =
                 new Portion(
                         Math.min(Command.BATCH_ENTRIES_MAX, data.maxRecords() / attempts),
@@ -169,32 +201,56 @@ final class ShareFetch {
                 Math.min(
                         Math.max(0, data.maxWaitMs()),
                         sources.size() < keys.size() ? PAUSE_MILLIS : WAIT_MILLIS_MAX);
-        var turns = new ConcurrencyLimit(attempts);
         CompletionStage<?> ended =
-                Stages.each(
-                        sources,
-                        source ->
-                                await(
-                                        source,
-                                        millisMax,
-                                        () -> turns.run(() -> attempt(source, portion))));
-        return sources.size() > 1 ? orSoonAfterNews(ended) : ended;
+                wait.start(
+                        sources.stream().map(one -> new Attempts(one, portion)).toList(),
+                        attempts,
+                        millisMax);
+        if (data.shareAcquireMode() != BATCH_OPTIMIZED
+                && sources.size() == keys.size()
+                && !wait.isEnded()) {
+            giveWayToOtherBrokers(partitions, sources, millisMax);
+        }
+        return ended;
     }
 
-    /** An attempt may be waiting for a failover, or for the memory that this reply has taken. */
-    private CompletionStage<Boolean> orSoonAfterNews(CompletionStage<?> ended) {
-        var first = new CompletableFuture<Boolean>();
-        var unusedEnd = ended.whenComplete((done, failure) -> first.complete(true));
-        var unusedNews =
-                hasNews.thenRun(
-                        () -> {
-                            Runnable cancel =
-                                    services.scheduler()
-                                            .scheduleTimeout(
-                                                    GRACE_MILLIS, () -> first.complete(true));
-                            var unused = first.thenRun(cancel);
-                        });
-        return first;
+    /**
+     * With a limit of records, a consumer asks one broker at a time. It must not wait here while a
+     * partition on another broker has a backlog.
+     */
+    private void giveWayToOtherBrokers(Partitions partitions, List<Source> sources, int millisMax) {
+        Set<String> fetched =
+                sources.stream()
+                        .map(one -> one.partition().topicName())
+                        .collect(Collectors.toSet());
+        wait.endIfAnyHasWork(queuesElsewhere(partitions, fetched), millisMax);
+        // A topic that has a partition here, but is not fetched, is for other members.
+        List<String> others =
+                settings.topics().stream()
+                        .filter(
+                                topic ->
+                                        partitions.view().partitionsOf(topic).stream()
+                                                .noneMatch(partitions::leads))
+                        .filter(
+                                topic ->
+                                        !fetched.contains(topic) && request.rights().mayRead(topic))
+                        .toList();
+        if (!others.isEmpty()) {
+            services.scheduler()
+                    .schedule(
+                            OTHER_TOPICS_DELAY_MILLIS,
+                            () ->
+                                    wait.endIfAnyHasWork(
+                                            queuesElsewhere(partitions, others), millisMax));
+        }
+    }
+
+    private List<WorkQueue> queuesElsewhere(Partitions partitions, Collection<String> topics) {
+        return topics.stream()
+                .flatMap(topic -> partitions.view().partitionsOf(topic).stream())
+                .filter(partitions::isLedByOtherBroker)
+                .flatMap(one -> WorkQueue.find(partitions.view(), one, session.group()).stream())
+                .toList();
     }
 
     /**
@@ -235,48 +291,16 @@ final class ShareFetch {
                 .isPaused(queue.partition(), services.scheduler().nanoTime());
     }
 
-    private CompletionStage<Boolean> await(
-            Source source, int millisMax, Supplier<CompletionStage<List<Buffer>>> attempt) {
-        if (hasNews.isDone()) {
-            return CompletableFuture.completedStage(true);
-        }
-        return queues.await(source.queue(), millisMax, requester, attempt, hasNews)
-                // If the node has too many waiting takes, the consumer polls instead.
-                .exceptionallyCompose(
-                        failure ->
-                                Refusals.from(failure).code() == ErrorCode.BUSY
-                                        ? attempt.get()
-                                        : CompletableFuture.failedStage(failure))
-                .handle(
-                        (entries, failure) -> {
-                            RefusedException refusal =
-                                    failure == null ? null : Refusals.from(failure);
-                            if (refusal != null && refusal.code() != ErrorCode.AT_LIMIT) {
-                                fail(
-                                        source.key(),
-                                        new ApiError(
-                                                Partitions.readError(refusal), refusal.message()));
-                            }
-                            return true;
-                        });
-    }
-
     /**
      * A consumer without room is refused, because it would otherwise stay first in line and block
      * the others.
      */
     private CompletionStage<List<Buffer>> attempt(Source source, Portion portion) {
-        if (hasNews.isDone()) {
-            return CompletableFuture.completedStage(List.of());
-        }
-        int recordsMax =
-                data.shareAcquireMode() == BATCH_OPTIMIZED
-                        ? Math.min(Command.BATCH_ENTRIES_MAX, 2 * portion.records())
-                        : portion.records();
+
         int reserved =
                 session.reserve(
                         source.key(),
-                        recordsMax,
+                        Math.min(Command.BATCH_ENTRIES_MAX, withLastBatch(portion.records())),
                         settings.heldMax(),
                         services.scheduler().nanoTime());
         if (reserved == 0) {
@@ -289,7 +313,18 @@ final class ShareFetch {
         return queues.take(source.queue(), optionsFor(source, portion, reserved), requester)
                 .whenComplete(
                         (taken, failure) ->
-                                deliver(source, failure == null ? taken : List.of(), reserved));
+                                deliver(
+                                        source,
+                                        failure == null ? taken : List.of(),
+                                        portion,
+                                        reserved));
+    }
+
+    /** Returns how many records may be sent for a limit, so that the last batch can stay whole. */
+    private int withLastBatch(int records) {
+        return data.shareAcquireMode() == BATCH_OPTIMIZED
+                ? (int) Math.min(Integer.MAX_VALUE, 2L * records)
+                : records;
     }
 
     private boolean hasMoved(Source source) {
@@ -302,9 +337,9 @@ final class ShareFetch {
 
     /** Frees the reservation, ends the request, and leaves the records to the next in line. */
     private CompletionStage<List<Buffer>> redirect(Source source, int reserved) {
-        deliver(source, List.of(), reserved);
+        session.hold(source.key(), new Holding(source.queue(), List.of()), reserved);
         fail(source.key(), new ApiError(Errors.NOT_LEADER_OR_FOLLOWER));
-        hasNews.complete(null);
+        wait.end();
         return Refusals.failed(ErrorCode.AT_LIMIT, "the partition has another leader");
     }
 
@@ -319,7 +354,7 @@ final class ShareFetch {
                 Math.min(reserved, portion.records()));
     }
 
-    private void deliver(Source source, List<Buffer> entries, int reserved) {
+    private void deliver(Source source, List<Buffer> entries, Portion portion, int reserved) {
         var taken = new TakenRecords(entries, settings.endOfHold(services.scheduler().nanoTime()));
         boolean isSent = send(source, taken, !entries.isEmpty() && mayRead(source), reserved);
         giveBack(
@@ -327,7 +362,8 @@ final class ShareFetch {
                 taken.withoutOffsets().stream().map(receipt -> explained(source, receipt)).toList(),
                 PAUSE_MILLIS);
         if (isSent) {
-            hasNews.complete(null);
+            noteTake(Held.countOf(taken.held()), portion);
+            wait.end();
         } else {
             giveBack(
                     source,
@@ -336,6 +372,11 @@ final class ShareFetch {
                             .toList(),
                     0);
         }
+    }
+
+    private synchronized void noteTake(int records, Portion portion) {
+        takeRecordsMax =
+                Math.max(takeRecordsMax, records < portion.records() ? records : Integer.MAX_VALUE);
     }
 
     private boolean mayRead(Source source) {
@@ -363,11 +404,14 @@ final class ShareFetch {
     /** Uses the session's reservation, and returns whether the reply has got any records. */
     private synchronized boolean send(
             Source source, TakenRecords taken, boolean isAllowed, int reserved) {
-        List<Held> held = isAllowed && !hasReplied ? taken.held() : List.of();
+        int count = Held.countOf(taken.held());
+        boolean fits = sentRecords + count <= withLastBatch(data.maxRecords());
+        List<Held> held = isAllowed && fits && !hasReplied ? taken.held() : List.of();
         if (!session.hold(source.key(), new Holding(source.queue(), held), reserved)
                 || held.isEmpty()) {
             return false;
         }
+        sentRecords += count;
         FetchedRecords records = reads.emptyAt(held.get(0).first(), Isolation.COMMITTED);
         encoded.add(records);
         taken.encodeInto(records, source.partition());
@@ -381,7 +425,7 @@ final class ShareFetch {
                 Math.min(PAUSE_MILLIS, data.maxWaitMs())
                         - TimeUnit.NANOSECONDS.toMillis(
                                 services.scheduler().nanoTime() - startNanos);
-        return hasNews.isDone() || millis <= 0
+        return wait.isEnded() || millis <= 0
                 ? CompletableFuture.completedStage(null)
                 : services.scheduler().delay(millis);
     }
@@ -413,6 +457,8 @@ final class ShareFetch {
 
     synchronized KafkaReply reply() {
         hasReplied = true;
+        wait.end();
+        session.onTaken(takeRecordsMax);
         var reply = new ShareFetchResponseData().setAcquisitionLockTimeoutMs(settings.holdMillis());
         results.forEach(
                 (key, result) -> {

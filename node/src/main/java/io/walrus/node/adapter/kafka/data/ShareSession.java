@@ -2,6 +2,7 @@ package io.walrus.node.adapter.kafka.data;
 
 import io.walrus.node.operation.plane.WorkQueue;
 import io.walrus.node.segment.LeaderPins;
+import io.walrus.protocol.Command;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
@@ -65,6 +66,7 @@ final class ShareSession {
     private long chargedBytes;
     private int epoch;
     private int turn;
+    private int expectedTakeRecords = Command.BATCH_ENTRIES_MAX;
     private boolean isClosed;
 
     /** Throws Kafka's exception if there is no memory for another session. */
@@ -131,6 +133,19 @@ final class ShareSession {
         }
         Collections.rotate(fetched, --turn);
         return fetched;
+    }
+
+    /** Returns how many records the next take may find in one partition; at least 1. */
+    synchronized int expectedTakeRecords() {
+        return expectedTakeRecords;
+    }
+
+    /** Notes the largest take of a fetch. The expectation rises at once, and falls gradually. */
+    synchronized void onTaken(int records) {
+        if (records > 0) {
+            expectedTakeRecords =
+                    Math.min(Command.BATCH_ENTRIES_MAX, Math.max(records, expectedTakeRecords / 2));
+        }
     }
 
     /** Sets the queue behind a partition. The receipts of a deleted queue are dropped. */

@@ -14,6 +14,8 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Requester;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
+import io.walrus.protocol.GroupCommand.GiveBack;
+import io.walrus.protocol.Receipt;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -118,15 +120,13 @@ final class ShareSessions {
                         named.computeIfAbsent(
                                 new PartitionId(topic.topicId(), partition.partitionIndex()),
                                 key -> new ArrayList<>());
-                partition
-                        .acknowledgementBatches()
-                        .forEach(
-                                batch ->
-                                        ranges.add(
-                                                new Range(
-                                                        batch.firstOffset(),
-                                                        batch.lastOffset(),
-                                                        batch.acknowledgeTypes())));
+                for (var batch : partition.acknowledgementBatches()) {
+                    ranges.add(
+                            new Range(
+                                    batch.firstOffset(),
+                                    batch.lastOffset(),
+                                    batch.acknowledgeTypes()));
+                }
             }
         }
         int epoch = data.shareSessionEpoch();
@@ -313,27 +313,34 @@ final class ShareSessions {
                 .exceptionally(unavailable -> null);
     }
 
-    /** A record that cannot be given back is redelivered when its hold expires. */
-    private CompletionStage<Void> close(Id id, Open open) {
-        sessions.remove(id, open);
-        WorkQueues queues = services.dataPlane().queues();
+    /** Ends all sessions because the node stops, which is not the fault of their records. */
+    CompletionStage<?> closeAll() {
+        var unused = services.plane().leaderPins().pauseAll(services.scheduler(), 0);
         return Stages.each(
-                        open.session.close(),
-                        left ->
-                                ShareAcknowledgements.inParts(
-                                        left.records(),
-                                        receipts ->
-                                                queues.giveBack(
-                                                        left.queue(),
-                                                        receipts.stream()
-                                                                .map(
-                                                                        one ->
-                                                                                one.because(
-                                                                                        Suspects
-                                                                                                .INTERRUPTED))
-                                                                .toList(),
-                                                        0)))
+                List.copyOf(sessions.entrySet()),
+                one -> close(one.getKey(), one.getValue(), GiveBack.UNHANDLED));
+    }
+
+    private CompletionStage<Void> close(Id id, Open open) {
+        return close(id, open, Suspects.INTERRUPTED);
+    }
+
+    /** A record that cannot be given back is redelivered when its hold expires. */
+    private CompletionStage<Void> close(Id id, Open open, String reason) {
+        sessions.remove(id, open);
+        return Stages.each(open.session.close(), left -> giveBack(left, reason))
                 .handle((late, failure) -> null);
+    }
+
+    private CompletionStage<List<Receipt>> giveBack(ShareSession.Holding left, String reason) {
+        WorkQueues queues = services.dataPlane().queues();
+        return ShareAcknowledgements.inParts(
+                left.records(),
+                receipts ->
+                        queues.giveBack(
+                                left.queue(),
+                                receipts.stream().map(one -> one.because(reason)).toList(),
+                                0));
     }
 
     private boolean closeAbandoned() {

@@ -28,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -111,8 +112,7 @@ final class Coordinators implements AutoCloseable {
         this.settings = settings;
         this.thread = thread;
         offsets.reports().describeWith(stored -> read(stored, GroupDescriptions::of));
-        offsets.reports()
-                .findTopicsWith((stored, group) -> read(stored, shard -> shard.topicsOf(group)));
+        offsets.reports().findTopicsWith(this::topicsOf);
         offsets.editor().storeWith(this::edit);
         // Sessions and offsets must expire even if no client asks for their groups.
         offsets.whenLoaded(
@@ -282,6 +282,14 @@ final class Coordinators implements AutoCloseable {
         return CompletableFuture.supplyAsync(() -> work.apply(shardOf(stored)), thread)
                 .thenCompose(result -> result)
                 .whenComplete((result, failure) -> logUnexpected(failure));
+    }
+
+    /** An empty partition must not make the node load Kafka's coordinator. */
+    private CompletionStage<Set<String>> topicsOf(StoredOffsets stored, String group) {
+        return stored.state().isEmpty()
+                        && published.stream().noneMatch(one -> one.stored().equals(stored))
+                ? CompletableFuture.completedStage(Set.of())
+                : read(stored, shard -> shard.topicsOf(group));
     }
 
     private <T> CompletionStage<T> read(StoredOffsets stored, Function<Shard, T> query) {

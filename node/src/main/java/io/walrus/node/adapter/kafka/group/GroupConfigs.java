@@ -4,8 +4,10 @@ import io.walrus.internal.KafkaGroupRecord;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
+import io.walrus.node.adapter.kafka.api.ShareSettings;
 import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.node.operation.kafkagroup.KafkaGroupSettings;
 import io.walrus.node.operation.kafkagroup.OffsetsState;
@@ -20,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -66,12 +69,14 @@ public final class GroupConfigs {
     }
 
     private final KafkaServices services;
+    private final KafkaRequest request;
     private final KafkaRights rights;
     private final Cluster cluster;
 
-    public GroupConfigs(KafkaServices services, KafkaRights rights, Cluster cluster) {
+    public GroupConfigs(KafkaServices services, KafkaRequest request, Cluster cluster) {
         this.services = services;
-        this.rights = rights;
+        this.request = request;
+        this.rights = request.rights();
         this.cluster = cluster;
     }
 
@@ -121,8 +126,21 @@ public final class GroupConfigs {
                             requireQueues(view, group, before, changes);
                             return validatesOnly || (before.isEmpty() && values.isEmpty())
                                     ? CompletableFuture.completedStage(null)
-                                    : write(group, changes);
+                                    : updateQueues(group, before, changes)
+                                            .thenCompose(updated -> write(group, changes));
                         });
+    }
+
+    /** This comes before the write, because a repeated request must still see the former limit. */
+    private CompletionStage<?> updateQueues(
+            String group, Map<String, String> before, List<KafkaGroupRecord.Config> changes) {
+        var after = new HashMap<>(before);
+        changes.forEach(change -> after.compute(change.name(), (name, old) -> change.value()));
+        OptionalInt former = ShareSettings.of(before).deliveriesMax();
+        OptionalInt next = ShareSettings.of(after).deliveriesMax();
+        return former.isEmpty() || former.equals(next)
+                ? CompletableFuture.completedStage(null)
+                : new ShareQueues(services, request, group).replaceLimit(former.getAsInt(), next);
     }
 
     /**

@@ -346,7 +346,7 @@ final class ShareAdminApis {
                         shard -> shard.confirm(partitionsToDelete(shard, request.rights(), group)))
                 .thenCompose(
                         partitions ->
-                                new ShareQueues(services, request.rights(), group)
+                                new ShareQueues(services, request, group)
                                         .deleteUnlessAwaited(partitions))
                 .handle(
                         (done, failure) ->

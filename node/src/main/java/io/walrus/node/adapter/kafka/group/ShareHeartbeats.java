@@ -12,6 +12,7 @@ import io.walrus.node.adapter.kafka.group.ShareMembers.Member;
 import io.walrus.node.operation.plane.WorkQueue;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -184,23 +185,12 @@ final class ShareHeartbeats {
         } else {
             some.sort(Comparator.comparingInt(TopicMetadata::partition));
         }
-        var queues = new ShareQueues(services, request.rights(), name);
+        var queues = new ShareQueues(services, request, name);
         var failures = new ConcurrentLinkedQueue<Throwable>();
         Function<TopicMetadata, CompletionStage<Void>> step =
                 partition ->
                         queues.prepare(partition, settings)
-                                .thenRun(
-                                        () ->
-                                                WorkQueue.find(
-                                                                services.metadata().view(),
-                                                                partition,
-                                                                name)
-                                                        .ifPresent(
-                                                                queue ->
-                                                                        group.prepared.put(
-                                                                                queue,
-                                                                                settings
-                                                                                        .deliveriesMax())))
+                                .thenRun(() -> notePrepared(group, name, partition, settings))
                                 .exceptionally(
                                         failure -> {
                                             failures.add(Errors.maybeUnwrapException(failure));
@@ -208,18 +198,26 @@ final class ShareHeartbeats {
                                         });
         return ShareQueues.firstPartitionsFirst(
                         some.subList(0, Math.min(PREPARED_MAX, some.size())), step)
-                .thenCompose(
-                        done ->
-                                failures.stream()
-                                        .filter(failure -> !(failure instanceof RetriableException))
-                                        .findFirst()
-                                        .map(CompletableFuture::<Boolean>failedStage)
-                                        .orElseGet(
-                                                () ->
-                                                        CompletableFuture.completedStage(
-                                                                failures.isEmpty()
-                                                                        && due.size()
-                                                                                <= PREPARED_MAX)));
+                .thenCompose(done -> outcomeOf(failures, due.size() <= PREPARED_MAX));
+    }
+
+    private void notePrepared(
+            ShareMembers.Group group,
+            String name,
+            TopicMetadata partition,
+            ShareSettings settings) {
+        WorkQueue.find(services.metadata().view(), partition, name)
+                .ifPresent(queue -> group.prepared.put(queue, settings.deliveriesMax()));
+    }
+
+    private static CompletionStage<Boolean> outcomeOf(
+            Collection<Throwable> failures, boolean hasTriedAll) {
+        return failures.stream()
+                .filter(failure -> !(failure instanceof RetriableException))
+                .findFirst()
+                .map(CompletableFuture::<Boolean>failedStage)
+                .orElseGet(
+                        () -> CompletableFuture.completedStage(failures.isEmpty() && hasTriedAll));
     }
 
     private static boolean isCurrent(ClusterMetadata view, WorkQueue queue) {

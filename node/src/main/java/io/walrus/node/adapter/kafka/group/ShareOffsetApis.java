@@ -137,7 +137,7 @@ final class ShareOffsetApis {
     private CompletionStage<DescribeShareGroupOffsetsResponseTopic> describe(
             KafkaRequest request, String group, String topic, Set<Integer> indexes) {
         boolean isAllowed = request.rights().maySeeCommittedOffsets(topic);
-        var queues = new ShareQueues(services, request.rights(), group);
+        var queues = new ShareQueues(services, request, group);
         Function<Integer, CompletionStage<DescribeShareGroupOffsetsResponsePartition>> describe =
                 index -> {
                     var result =
@@ -225,7 +225,7 @@ final class ShareOffsetApis {
             ShareSettings settings) {
         String name = topic.topicName();
         boolean isAllowed = request.rights().mayDeleteCommittedOffsets(name);
-        var queues = new ShareQueues(services, request.rights(), group);
+        var queues = new ShareQueues(services, request, group);
         return new ConcurrencyLimit(ShareQueues.CALLS_MAX)
                 .each(
                         topic.partitions(),
@@ -298,7 +298,7 @@ final class ShareOffsetApis {
                 all.stream().filter(one -> one.topicName().equals(topic)).toList();
         CompletionStage<?> deleted =
                 isAllowed && !partitions.isEmpty()
-                        ? new ShareQueues(services, request.rights(), group).delete(partitions)
+                        ? new ShareQueues(services, request, group).delete(partitions)
                         : CompletableFuture.failedStage(
                                 isAllowed
                                         ? new UnknownTopicOrPartitionException(

@@ -1,14 +1,17 @@
 package io.walrus.node.adapter.kafka.group;
 
 import io.walrus.client.OffsetRange;
+import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaRights;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.KafkaTopics;
 import io.walrus.node.adapter.kafka.api.ShareSettings;
+import io.walrus.node.adapter.kafka.data.OffsetQueries;
 import io.walrus.node.operation.group.GroupOrigin;
 import io.walrus.node.operation.group.GroupSettings;
 import io.walrus.node.operation.plane.DataPlane;
@@ -30,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -60,13 +64,15 @@ final class ShareQueues {
     private static final String BY_DURATION = "by_duration:";
 
     private final KafkaServices services;
+    private final KafkaRequest request;
     private final KafkaRights rights;
     private final String group;
     private final DataPlane plane;
 
-    ShareQueues(KafkaServices services, KafkaRights rights, String group) {
+    ShareQueues(KafkaServices services, KafkaRequest request, String group) {
         this.services = services;
-        this.rights = rights;
+        this.request = request;
+        this.rights = request.rights();
         this.group = group;
         this.plane = services.dataPlane();
     }
@@ -138,10 +144,7 @@ final class ShareQueues {
     private CompletionStage<Void> prepare(
             TopicMetadata partition, ShareSettings settings, Optional<GroupReport> found) {
         if (found.isEmpty()) {
-            return create(
-                    partition,
-                    settings,
-                    () -> startOf(StoredTopic.of(partition), settings.start()));
+            return create(partition, settings, () -> startOf(partition, settings.start()));
         }
         return limitDeliveries(partition, settings, found.get())
                 .thenCompose(limited -> markIfUnknown(partition, found.get()));
@@ -154,11 +157,41 @@ final class ShareQueues {
             return CompletableFuture.completedStage(null);
         }
         if (!rights.mayRead(partition.topicName())) {
-            throw new TopicAuthorizationException(Set.of(partition.topicName()));
+            String topic = "topic " + partition.topicName();
+            throw new TopicAuthorizationException(
+                    rights.explain(
+                            Operation.READ,
+                            topic,
+                            "changing the delivery limit of a queue needs the 'read' right on "
+                                    + topic));
         }
+        return setLimit(partition, queue, wanted);
+    }
+
+    /**
+     * Passes a changed or removed {@code share.delivery.count.limit} on to the queues that have its
+     * former value. Any other queue has a limit of its own, or gets the config from a member.
+     */
+    CompletionStage<?> replaceLimit(int former, OptionalInt next) {
+        int wanted = next.orElse(ShareGroupConfig.SHARE_GROUP_DELIVERY_COUNT_LIMIT_DEFAULT);
+        List<TopicMetadata> partitions = partitionsOf(services.metadata().view(), group);
+        return translated(
+                firstPartitionsFirst(partitions, one -> replaceLimit(one, former, wanted)));
+    }
+
+    private CompletionStage<Void> replaceLimit(TopicMetadata partition, int former, int wanted) {
+        return report(partition)
+                .thenCompose(
+                        found ->
+                                found.filter(queue -> queue.maxDeliveries() == former)
+                                        .map(queue -> setLimit(partition, queue, wanted))
+                                        .orElseGet(() -> CompletableFuture.completedStage(null)));
+    }
+
+    private CompletionStage<Void> setLimit(TopicMetadata partition, GroupReport queue, int limit) {
         return configure(
                 partition,
-                new GroupSettings(wanted, queue.deadLetterTopic()),
+                new GroupSettings(limit, queue.deadLetterTopic()),
                 new CursorPosition(queue.segment(), queue.offset()));
     }
 
@@ -187,16 +220,18 @@ final class ShareQueues {
                 .configure(StoredTopic.of(partition), group, settings, start, rights.chargedUser());
     }
 
-    private CompletionStage<CursorPosition> startOf(StoredTopic partition, String reset) {
-        if (reset.startsWith(BY_DURATION)) {
-            long nowMillis = services.plane().clock().latestMillis();
-            long seconds =
-                    Math.min(
-                            nowMillis / 1_000,
-                            Duration.parse(reset.substring(BY_DURATION.length())).toSeconds());
-            return plane.placeAt(partition, nowMillis - 1_000 * seconds);
+    private CompletionStage<CursorPosition> startOf(TopicMetadata partition, String reset) {
+        StoredTopic stored = StoredTopic.of(partition);
+        if (!reset.startsWith(BY_DURATION)) {
+            return placeOf(stored, reset.equals("earliest") ? 0 : Long.MAX_VALUE);
         }
-        return placeOf(partition, reset.equals("earliest") ? 0 : Long.MAX_VALUE);
+        long nowMillis = services.plane().clock().latestMillis();
+        long seconds =
+                Math.min(
+                        nowMillis / 1_000,
+                        Duration.parse(reset.substring(BY_DURATION.length())).toSeconds());
+        return OffsetQueries.offsetAt(services, request, partition, nowMillis - 1_000 * seconds)
+                .thenCompose(offset -> placeOf(stored, offset));
     }
 
     /** Returns the place of an offset, or of the nearest one that the partition has. */
@@ -237,41 +272,40 @@ final class ShareQueues {
 
     /** Finding the start can take seconds, in which a native client may create the queue. */
     private CompletionStage<Void> markIfStillMissing(TopicMetadata partition) {
-        return report(partition)
-                .thenCompose(
-                        found -> {
-                            if (found.isPresent()
-                                    && GroupOrigin.of(services.metadata().view(), partition, group)
-                                            != GroupOrigin.KAFKA) {
-                                throw Errors.COORDINATOR_LOAD_IN_PROGRESS.exception(
-                                        "group %s of %s was created during the request; try again"
-                                                .formatted(group, partition.name()));
-                            }
-                            return mark(partition);
-                        });
+        return report(partition).thenCompose(found -> markUnlessNative(partition, found));
+    }
+
+    private CompletionStage<Void> markUnlessNative(
+            TopicMetadata partition, Optional<GroupReport> found) {
+        if (found.isPresent()
+                && GroupOrigin.of(services.metadata().view(), partition, group)
+                        != GroupOrigin.KAFKA) {
+            throw Errors.COORDINATOR_LOAD_IN_PROGRESS.exception(
+                    "group %s of %s was created during the request; try again"
+                            .formatted(group, partition.name()));
+        }
+        return mark(partition);
     }
 
     /** Makes a partition's queue continue at an offset, and creates it there if it is missing. */
     CompletionStage<Void> move(TopicMetadata partition, long offset, ShareSettings settings) {
-        StoredTopic stored = StoredTopic.of(partition);
         return translated(
-                report(partition)
-                        .thenCompose(
-                                found -> {
-                                    if (found.isEmpty()) {
-                                        return create(
-                                                partition, settings, () -> placeOf(stored, offset));
-                                    }
-                                    require(
-                                            new GroupCommand.Move(
-                                                    partition.topicName(), group, 1, 0));
-                                    requireIdle(found.get());
-                                    return placeOf(stored, offset)
-                                            .thenCompose(
-                                                    place ->
-                                                            plane.queues()
-                                                                    .move(stored, group, place));
-                                }));
+                report(partition).thenCompose(found -> move(partition, offset, settings, found)));
+    }
+
+    private CompletionStage<Void> move(
+            TopicMetadata partition,
+            long offset,
+            ShareSettings settings,
+            Optional<GroupReport> found) {
+        StoredTopic stored = StoredTopic.of(partition);
+        if (found.isEmpty()) {
+            return create(partition, settings, () -> placeOf(stored, offset));
+        }
+        require(new GroupCommand.Move(partition.topicName(), group, 1, 0));
+        requireIdle(found.get());
+        return placeOf(stored, offset)
+                .thenCompose(place -> plane.queues().move(stored, group, place));
     }
 
     /**
