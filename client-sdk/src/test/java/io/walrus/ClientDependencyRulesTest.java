@@ -52,6 +52,8 @@ class ClientDependencyRulesTest {
                     .and()
                     .doNotHaveSimpleName("UndeployHook")
                     .and()
+                    .doNotHaveSimpleName("RunningStreams")
+                    .and()
                     .doNotHaveSimpleName("Contexts")
                     .and()
                     .doNotHaveSimpleName("CallerContext")

@@ -9,6 +9,8 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Acknowledgements that come while a request is in flight go out together with the next one, if
@@ -19,11 +21,21 @@ final class AckBatches {
     private record Waiting(Incarnation ids, List<Receipt> receipts, Promise<Void> done) {}
 
     private final BiFunction<Incarnation, List<Receipt>, Future<Void>> request;
+    private final Consumer<Future<?>> whenQueued;
     private final Deque<Waiting> queue = new ArrayDeque<>();
     private boolean isInFlight;
 
-    AckBatches(BiFunction<Incarnation, List<Receipt>, Future<Void>> request) {
+    /** Completes when all acknowledgements are answered; null if they are. */
+    private @Nullable Promise<Void> emptied;
+
+    /**
+     * @param whenQueued is given a future that completes once no acknowledgement is unanswered
+     */
+    AckBatches(
+            BiFunction<Incarnation, List<Receipt>, Future<Void>> request,
+            Consumer<Future<?>> whenQueued) {
         this.request = request;
+        this.whenQueued = whenQueued;
     }
 
     Future<Void> add(Incarnation ids, List<Receipt> receipts) {
@@ -37,7 +49,26 @@ final class AckBatches {
             parts.add(part.done().future());
         }
         send();
+        announceQueue();
         return parts.size() == 1 ? parts.get(0) : Future.all(parts).mapEmpty();
+    }
+
+    private synchronized void announceQueue() {
+        if (emptied == null && isInFlight) {
+            emptied = Promise.promise();
+            whenQueued.accept(emptied.future());
+        }
+    }
+
+    private void endIfEmptied() {
+        Promise<Void> ended;
+        synchronized (this) {
+            ended = queue.isEmpty() && !isInFlight ? emptied : null;
+            emptied = ended == null ? emptied : null;
+        }
+        if (ended != null) {
+            ended.complete();
+        }
     }
 
     private void send() {
@@ -55,6 +86,7 @@ final class AckBatches {
                             }
                             send();
                             next.forEach(one -> one.done().handle(result));
+                            endIfEmptied();
                         });
     }
 

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
@@ -32,7 +33,7 @@ final class BatchSource {
     BatchSource(VerbClient client, String topic, TopicReaderOptions options) {
         this.client = client;
         this.topic = topic;
-        this.bytesMax = options.getReadBytesMax();
+        this.bytesMax = Math.min(options.getReadBytesMax(), FrameParser.FRAME_BYTES_MAX_CEILING);
         this.asksForTimes = !options.getEnds().isEmpty();
     }
 

@@ -1,6 +1,7 @@
 package io.walrus.client;
 
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.walrus.client.WalrusClientException.Kind;
 import java.time.Duration;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * 24 and later. A handler may take any length of time, because the event loop keeps extending the
  * hold. It runs with its entry's Vert.x {@link Context}, so its appends continue the entry's trace.
  *
- * <p>Close the worker before its client, so that it can acknowledge its last entries.
+ * <p>Close the worker before its client, which waits only briefly for running handlers.
  */
 @SuppressWarnings("exports")
 public final class BlockingWorker implements AutoCloseable {
@@ -80,28 +81,35 @@ public final class BlockingWorker implements AutoCloseable {
      *
      * @param grace the time after which the remaining handlers are interrupted
      * @throws WalrusClientException with {@link Kind#TIMED_OUT} if the worker has not stopped ten
-     *     seconds after that
+     *     seconds after that, or could not acknowledge its last entries
      */
     public void close(Duration grace) {
         BlockingClient.requireMayWait();
-        worker.close();
+        Future<Void> closed = worker.close();
         if (threads.includeCaller()) {
             return;
         }
-        try {
-            if (threads.awaitEnd(grace)) {
-                return;
+        if (awaitEnd(grace)) {
+            if (closed.cause() instanceof WalrusClientException unconfirmed) {
+                throw unconfirmed.withCallersStack();
             }
-            threads.interrupt();
-            if (threads.awaitEnd(WAIT_AFTER_INTERRUPT)) {
-                return;
-            }
-        } catch (InterruptedException interrupted) {
-            throw BlockingClient.interruption(interrupted);
+            return;
         }
         String message =
                 "the worker of %s did not stop within %d seconds of interrupting its handlers; check that they end when interrupted, and that the cluster is reachable"
                         .formatted(group, WAIT_AFTER_INTERRUPT.toSeconds());
         throw WalrusClientException.notSent(Kind.TIMED_OUT, message, null).withCallersStack();
+    }
+
+    private boolean awaitEnd(Duration grace) {
+        try {
+            if (threads.awaitEnd(grace)) {
+                return true;
+            }
+            threads.interrupt();
+            return threads.awaitEnd(WAIT_AFTER_INTERRUPT);
+        } catch (InterruptedException interrupted) {
+            throw BlockingClient.interruption(interrupted);
+        }
     }
 }

@@ -19,11 +19,12 @@ final class CallerContextTransport implements CommandTransport {
     private final UndeployHook verticleEnd;
     private final ClientMetrics metrics;
 
-    CallerContextTransport(Vertx vertx, CommandTransport transport, ClientMetrics metrics) {
+    CallerContextTransport(
+            Vertx vertx, CommandTransport transport, Object client, ClientMetrics metrics) {
         this.metrics = metrics;
         this.transport = transport;
         this.ownContext = Contexts.eventLoopOf(vertx.getOrCreateContext());
-        this.verticleEnd = UndeployHook.of(ownContext, transport::close);
+        this.verticleEnd = UndeployHook.ofClient(ownContext, client, transport::close);
     }
 
     @Override

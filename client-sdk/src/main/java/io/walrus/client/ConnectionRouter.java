@@ -137,7 +137,7 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
         this.coldReads = new ColdReads(this, main.delivery());
         this.siblings = new ConnectionPool(context, this::connectSibling);
         this.longPolls = new ConnectionPool(context, this::connectLongPoll);
-        this.verticleEnd = UndeployHook.of(context, this::closeNow);
+        this.verticleEnd = UndeployHook.ofClient(context, client(), this::closeNow);
     }
 
     /** Returns a connection for the appends to a leader, which may be this one. */
@@ -166,6 +166,11 @@ final class ConnectionRouter implements NodeConnection, TcpTransport.Owner, Cold
 
     TcpTransport main() {
         return main;
+    }
+
+    /** Identifies the client, because all of its connections return the same object. */
+    Object client() {
+        return shared.login();
     }
 
     ClusterMembers members() {

@@ -166,6 +166,21 @@ final class Contexts {
         return elapsed.future();
     }
 
+    /** Succeeds with true when a future completes, or with false once the time is up. */
+    static Future<Boolean> within(Context context, long millis, Future<?> awaited) {
+        if (awaited.isComplete()) {
+            return Future.succeededFuture(true);
+        }
+        Promise<Boolean> first = Promise.promise();
+        long timer = after(context, millis, () -> first.tryComplete(false));
+        awaited.onComplete(
+                done -> {
+                    context.owner().cancelTimer(timer);
+                    first.tryComplete(true);
+                });
+        return first.future();
+    }
+
     /** Passes a failure to the exception handler of the context or of Vert.x, or else logs it. */
     static void report(Context context, Throwable failure) {
         ((ContextInternal) context).reportException(failure);

@@ -52,6 +52,7 @@ public final class GroupStream implements ReadStream<TakenEntry> {
         this.stream =
                 new PullStream<>(
                         context,
+                        group.client(),
                         "stream of " + group,
                         RetryPolicy.GROUP,
                         group.metrics(),
@@ -163,18 +164,20 @@ public final class GroupStream implements ReadStream<TakenEntry> {
         }
 
         /**
-         * Lets the hold on the oldest entry expire, which counts as a delivery. If that entry has
-         * made the subscriber fail, it thus becomes a dead letter eventually, unlike those that
-         * were only queued after it.
+         * Lets the hold on one entry expire, which counts as a delivery: the oldest of those that
+         * were delivered most often. If it was not the one that made the subscriber fail, the group
+         * separates the two before its last delivery.
          */
-        synchronized void abandonOldest() {
-            unsettled.values().stream().findFirst().ifPresent(held::remove);
+        synchronized void abandonLikeliestCause() {
+            unsettled.values().stream()
+                    .reduce((one, later) -> later.deliveries() > one.deliveries() ? later : one)
+                    .ifPresent(held::remove);
         }
     }
 
     private final class Takes implements PullStream.Source<TakenEntry> {
 
-        private Future<?> failedEntryReturned = Future.succeededFuture();
+        private @Nullable Future<?> failedEntryReturned;
 
         /** The reply goes to the event loop, because the stream's context may be blocked. */
         @Override
@@ -185,7 +188,7 @@ public final class GroupStream implements ReadStream<TakenEntry> {
             return Contexts.callFrom(eventLoop, () -> group.take(take).onSuccess(this::hold));
         }
 
-        /** One request must be able to extend all holds. */
+        /** Limits the entries whose holds have to be extended. */
         @Override
         public long room() {
             Confirmations feed = confirmations;
@@ -219,12 +222,14 @@ public final class GroupStream implements ReadStream<TakenEntry> {
         @Override
         public Future<?> close() {
             Confirmations feed = confirmations;
-            if (feed != null) {
-                feed.abandonOldest();
+            if (feed != null && failedEntryReturned == null && !stream.isDrained()) {
+                feed.abandonLikeliestCause();
             }
             group.untrack(held);
-            return Future.join(
-                    failedEntryReturned, group.giveBack(held.close(), 0, GiveBack.UNHANDLED));
+            Future<?> returned = group.giveBack(held.close(), 0, GiveBack.UNHANDLED);
+            return failedEntryReturned == null
+                    ? returned
+                    : Future.join(failedEntryReturned, returned);
         }
     }
 }

@@ -6,14 +6,20 @@ import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.client.ClientMetrics.Outcome;
+import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand.GiveBack;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -37,11 +43,16 @@ import org.jspecify.annotations.Nullable;
  * for the next entries. Their handlers start only after the acknowledgement has been answered, so a
  * crash repeats the work of at most {@code concurrency} entries.
  *
- * <p>A worker runs until it is closed, its client is closed, or the verticle that created it is
- * undeployed. It retries every other failure, and waits for a topic or group that does not exist
- * yet. Undeploying does not wait for running handlers: their entries are acknowledged if they still
- * succeed, and are otherwise redelivered when the hold expires. To wait for them, return {@link
- * #close} from the verticle's {@code stop} method.
+ * <p>A worker runs until it is closed, its client is closed, its embedded node stops, or the
+ * verticle that created it is undeployed. It retries every other failure, and waits for a topic or
+ * group that does not exist yet.
+ *
+ * <p>Unless {@link #close} is the cause, running handlers get three seconds to finish, or 20 if the
+ * application also calls that method. The entries of those that are still running are then given
+ * back, and reported to the {@link #exceptionHandler}. The last requests get two more seconds. A
+ * client, a node and Vert.x wait for all of this before they close. Undeploying only the worker's
+ * verticle does not wait for running handlers, unless its {@code stop} method returns {@link
+ * #close}.
  *
  * <p>A worker verticle runs only one handler at a time. To run blocking handlers in parallel, use a
  * {@link BlockingWorker}.
@@ -65,6 +76,15 @@ public final class GroupWorker {
     /** How long an unanswered request may delay others, whose partitions may be on other nodes. */
     private static final int REPLY_WAIT_MILLIS_MAX = 100;
 
+    /** How long running handlers may delay the closing of a client, a node or Vert.x. */
+    static final int HANDLERS_MILLIS = 3_000;
+
+    /** The same if the application waits for them. This fits into Kubernetes' default of 30 s. */
+    private static final int AWAITED_HANDLERS_MILLIS = 20_000;
+
+    /** How long {@link #close} waits for the last requests, which outlasts a sick node. */
+    private static final int LAST_REQUESTS_MILLIS = 15_000;
+
     private final Context context;
     private final Context eventLoop;
     private final TopicGroup group;
@@ -74,8 +94,17 @@ public final class GroupWorker {
     /** False if the handler acknowledges its entry in a transaction. */
     private final boolean acknowledges;
 
-    private final UndeployHook undeployHook;
+    private final StreamHook hook;
     private final Promise<Void> closed = Promise.promise();
+
+    /** Completes when it is closing, and no handler is running or awaited any more. */
+    private final Promise<Void> handlersEnded = Promise.promise();
+
+    /** Completes when it is closing, and has the replies about all entries that it is done with. */
+    private final Promise<Void> answered = Promise.promise();
+
+    /** The entries whose handlers are running. An entry cannot be the key, as two may be equal. */
+    private final Map<Object, TakenEntry> running = new ConcurrentHashMap<>();
 
     /** Every entry from its arrival until its acknowledgement or return has been answered. */
     private final HeldEntries held;
@@ -89,7 +118,12 @@ public final class GroupWorker {
     private final AtomicBoolean isDispatchQueued = new AtomicBoolean();
     private volatile @Nullable Handler<Throwable> exceptionHandler;
     private volatile boolean isClosing;
-    private volatile boolean isUndeployed;
+
+    /** Whether the application has called {@link #close}. */
+    private volatile boolean isAwaited;
+
+    /** Whether its verticle, its client or its node is closing. */
+    private volatile boolean isDraining;
 
     // Confined to the event loop.
     private final PullLoop<TakenEntry> loop;
@@ -134,11 +168,11 @@ public final class GroupWorker {
                         RetryPolicy.WORKER,
                         group.metrics(),
                         new Takes());
-        this.undeployHook = UndeployHook.ofStream(context, this::onUndeploy);
+        this.hook = new StreamHook(context, group.client(), this::drain, this::onUndeploy);
     }
 
     void start() {
-        undeployHook.register();
+        hook.register();
         Contexts.post(eventLoop, this::advance);
     }
 
@@ -160,25 +194,116 @@ public final class GroupWorker {
     /**
      * Stops taking entries, and gives back those that the handler has not seen.
      *
-     * @return a future that completes when the entries in flight are finished and acknowledged
+     * @return a future that completes when the entries in flight are finished and acknowledged. It
+     *     fails with {@link Kind#TIMED_OUT} if the cluster has not confirmed that 15 seconds after
+     *     the last handler has finished.
      */
     public Future<Void> close() {
-        isClosing = true;
-        if (!closed.future().isComplete()) {
-            Contexts.post(eventLoop, this::advance);
-        }
+        isAwaited = true;
+        startClosing();
         return Contexts.closingOnCaller(closed.future());
+    }
+
+    /**
+     * Closes the worker like {@link #close()}, but waits only a limited time for running handlers.
+     * Their entries are then given back, and reported to the {@link #exceptionHandler}.
+     */
+    public Future<Void> close(Duration grace) {
+        Future<Void> closing = close();
+        awaitHandlers(TimeUnit.MILLISECONDS.convert(grace)).onSuccess(ended -> abandonHandlers());
+        return closing;
     }
 
     void whenClosed(Runnable action) {
         closed.future().onComplete(done -> action.run());
     }
 
-    private Future<?> onUndeploy() {
-        isUndeployed = true;
+    private void startClosing() {
         isClosing = true;
-        Contexts.post(eventLoop, this::advance);
+        if (!closed.future().isComplete()) {
+            Contexts.post(eventLoop, this::advance);
+        }
+    }
+
+    /** The client stays open, so the worker can finish after its verticle has gone. */
+    private Future<?> onUndeploy() {
+        hook.drain();
+        return StreamHook.withinGrace(eventLoop, "worker of " + group, answered.future());
+    }
+
+    private Future<?> drain() {
+        isDraining = true;
+        startClosing();
+        awaitHandlers(HANDLERS_MILLIS)
+                .compose(
+                        ended ->
+                                awaitHandlers(
+                                        isAwaited ? AWAITED_HANDLERS_MILLIS - HANDLERS_MILLIS : 0))
+                .onSuccess(
+                        ended -> {
+                            abandonHandlers();
+                            endAfter(StreamHook.GRACE_MILLIS);
+                        });
         return closed.future();
+    }
+
+    private Future<Boolean> awaitHandlers(long millis) {
+        return Contexts.on(eventLoop, Contexts.within(eventLoop, millis, handlersEnded.future()));
+    }
+
+    /** An acknowledgement still counts if such a handler succeeds later. */
+    private void abandonHandlers() {
+        List<TakenEntry> unfinished = List.copyOf(running.values());
+        running.clear();
+        if (!unfinished.isEmpty()) {
+            reportUnfinished(
+                    "gave back %s entries whose handlers were still running. To wait for them, close the worker first",
+                    unfinished.size());
+            giveBackUnhandled(unfinished);
+        }
+        advance();
+    }
+
+    private void endAfter(int millis) {
+        Contexts.within(eventLoop, millis, closed.future()).onSuccess(isInTime -> giveUp());
+    }
+
+    /**
+     * Only a worker that the application has closed itself fails, because others would not hear.
+     */
+    private void giveUp() {
+        if (closed.future().isComplete()) {
+            return;
+        }
+        int count = held.size();
+        if (count == 0) {
+            end(null);
+            return;
+        }
+        WalrusClientException failure =
+                reportUnfinished(
+                        "got no reply about %s entries, which are redelivered when their holds expire. Check that the cluster is reachable",
+                        count);
+        end(isDraining ? null : failure);
+    }
+
+    private WalrusClientException reportUnfinished(String format, int count) {
+        String message = "as it stopped, the worker of " + group + " " + format.formatted(count);
+        WalrusClientException failure =
+                WalrusClientException.notSent(Kind.TIMED_OUT, message, null);
+        report(context, "did not stop cleanly", failure);
+        return failure;
+    }
+
+    private void end(@Nullable Throwable failure) {
+        held.close();
+        hook.cancel();
+        answered.tryComplete();
+        if (failure == null) {
+            closed.tryComplete();
+        } else {
+            closed.tryFail(failure);
+        }
     }
 
     private void advance() {
@@ -190,12 +315,14 @@ public final class GroupWorker {
         loop.stop();
         acknowledgeSucceeded();
         giveBackWaiting();
-        boolean isIdle = held.size() == 0 && !loop.isInFlight();
-        // The futures of an undeployed verticle may never complete, so they are not awaited.
-        if (unanswered == 0 && (isIdle || isUndeployed)) {
-            held.close();
-            undeployHook.cancel();
-            closed.tryComplete();
+        if (unanswered == 0) {
+            answered.tryComplete();
+        }
+        if (unanswered == 0 && held.size() == 0 && !loop.isInFlight()) {
+            end(null);
+        }
+        if (running.isEmpty() && handlersEnded.tryComplete()) {
+            endAfter(LAST_REQUESTS_MILLIS);
         }
     }
 
@@ -208,22 +335,32 @@ public final class GroupWorker {
 
     private void dispatch() {
         isDispatchQueued.set(false);
-        TakenEntry entry = isClosing || isFull() ? null : waiting.poll();
+        var key = new Object();
+        TakenEntry entry = startNext(key);
         if (entry != null) {
             started.incrementAndGet();
             // Queued first, so that the next entry starts while a virtual thread awaits.
             queueDispatch();
             Span span = group.startSpan(context, entry);
             Context own = span == null ? Contexts.duplicate(context) : span.context();
-            Contexts.dispatch(own, () -> handle(entry, own, span));
+            Contexts.dispatch(own, () -> handle(key, entry, own, span));
         }
+    }
+
+    /** The lock keeps closing from missing an entry that is neither waiting nor running. */
+    private synchronized @Nullable TakenEntry startNext(Object key) {
+        TakenEntry entry = isClosing || isFull() ? null : waiting.poll();
+        if (entry != null) {
+            running.put(key, entry);
+        }
+        return entry;
     }
 
     private boolean isFull() {
         return started.get() >= options.getConcurrency();
     }
 
-    private void handle(TakenEntry entry, Context own, @Nullable Span span) {
+    private void handle(Object key, TakenEntry entry, Context own, @Nullable Span span) {
         long startNanos = System.nanoTime();
         Future<?> done;
         try {
@@ -234,7 +371,7 @@ public final class GroupWorker {
         done.onComplete(
                 result -> {
                     Throwable failure = result.cause();
-                    Contexts.post(eventLoop, () -> settle(entry, failure));
+                    Contexts.post(eventLoop, () -> settle(key, entry, failure));
                     Outcome outcome = outcomeOf(failure);
                     if (outcome == Outcome.FAILED) {
                         report(own, "failed to handle " + entry, failure);
@@ -255,12 +392,16 @@ public final class GroupWorker {
         return Objects.requireNonNull(result, "the handler returned null instead of a future");
     }
 
-    private void settle(TakenEntry entry, @Nullable Throwable failure) {
+    private void settle(Object key, TakenEntry entry, @Nullable Throwable failure) {
+        running.remove(key);
         if (failure != null) {
             releaseAfter(
                     send("give back ", List.of(entry), () -> giveBack(entry, failure)),
                     List.of(entry),
                     started::decrementAndGet);
+            if (isClosing) {
+                advance();
+            }
         } else if (acknowledges) {
             succeeded.add(entry);
             gather();
@@ -287,16 +428,7 @@ public final class GroupWorker {
     }
 
     private Future<?> lastReplyOrTimeout() {
-        if (!lastReply.isComplete()) {
-            Promise<Void> ended = Promise.promise();
-            long timer = Contexts.after(eventLoop, REPLY_WAIT_MILLIS_MAX, ended::tryComplete);
-            lastReply.onComplete(
-                    answered -> {
-                        eventLoop.owner().cancelTimer(timer);
-                        ended.tryComplete();
-                    });
-            lastReply = ended.future();
-        }
+        lastReply = Contexts.within(eventLoop, REPLY_WAIT_MILLIS_MAX, lastReply);
         return lastReply;
     }
 
@@ -356,10 +488,11 @@ public final class GroupWorker {
     private Future<Void> send(
             String action, List<TakenEntry> entries, Supplier<Future<?>> request) {
         return RetryPolicy.GROUP
-                .retry(eventLoop, group.metrics(), () -> !isUndeployed, request)
+                .retry(eventLoop, group.metrics(), () -> !closed.future().isComplete(), request)
                 .onFailure(
                         refusal -> {
-                            if (!WalrusClientException.isClosed(refusal)) {
+                            if (!WalrusClientException.isClosed(refusal)
+                                    && !closed.future().isComplete()) {
                                 for (TakenEntry entry : entries) {
                                     report(context, "could not " + action + entry, refusal);
                                 }
@@ -375,13 +508,25 @@ public final class GroupWorker {
     }
 
     private void giveBackWaiting() {
-        var unseen = new ArrayList<TakenEntry>();
-        for (TakenEntry entry = waiting.poll(); entry != null; entry = waiting.poll()) {
-            unseen.add(entry);
-        }
+        List<TakenEntry> unseen = removeWaiting();
         if (!unseen.isEmpty()) {
-            releaseAfter(group.giveBack(unseen, 0, GiveBack.UNHANDLED), unseen, () -> {});
+            giveBackUnhandled(unseen);
         }
+    }
+
+    private synchronized List<TakenEntry> removeWaiting() {
+        List<TakenEntry> unseen = List.copyOf(waiting);
+        waiting.clear();
+        return unseen;
+    }
+
+    private void giveBackUnhandled(List<TakenEntry> entries) {
+        Supplier<Future<?>> request = () -> group.giveBack(entries, 0, GiveBack.UNHANDLED);
+        // A worker that keeps running needs the room sooner than a failover would end.
+        releaseAfter(
+                isClosing ? send("give back ", entries, request) : request.get(),
+                entries,
+                () -> {});
     }
 
     private void releaseAfter(Future<?> request, List<TakenEntry> entries, Runnable uncount) {
@@ -396,15 +541,21 @@ public final class GroupWorker {
                         });
     }
 
-    private static Outcome outcomeOf(@Nullable Throwable failure) {
+    private Outcome outcomeOf(@Nullable Throwable failure) {
         if (failure == null) {
             return Outcome.SUCCEEDED;
         }
         return isUnhandled(failure) ? Outcome.UNHANDLED : Outcome.FAILED;
     }
 
-    private static boolean isUnhandled(Throwable failure) {
-        return GiveBack.UNHANDLED.equals(failure.getMessage());
+    /**
+     * Closing cancels a verticle's timers and fails its requests, which is not the entry's fault.
+     */
+    private boolean isUnhandled(Throwable failure) {
+        return GiveBack.UNHANDLED.equals(failure.getMessage())
+                || (isDraining
+                        && (failure instanceof CancellationException
+                                || WalrusClientException.isClosed(failure)));
     }
 
     private void report(Context where, String what, Throwable failure) {
@@ -433,7 +584,7 @@ public final class GroupWorker {
 
         @Override
         public @Nullable Future<List<TakenEntry>> pull() {
-            // One request must be able to extend all holds.
+            // Limits the entries whose holds have to be extended.
             int aheadMax = Command.BATCH_ENTRIES_MAX - options.getConcurrency();
             int ahead = hasBacklog ? Math.min(acknowledging, aheadMax) : 0;
             int room = options.getConcurrency() - held.size() + ahead;

@@ -68,7 +68,6 @@ final class InProcessTransport implements CommandTransport {
                         LeaderConnections.only(connection),
                         unlimited,
                         System::nanoTime);
-        link.beforeStop(this::close);
     }
 
     IdempotentAppends appends() {

@@ -71,7 +71,7 @@ final class PullLoop<T> {
         if (isStopped || isInFlight || retryTimer != NO_TIMER) {
             return;
         }
-        Future<List<T>> reply = owner.pull();
+        Future<List<T>> reply = pull();
         if (reply == null) {
             return;
         }
@@ -81,6 +81,15 @@ final class PullLoop<T> {
             Contexts.post(context, () -> onReply(reply));
         } else {
             reply.onComplete(result -> Contexts.run(context, () -> onReply(result)));
+        }
+    }
+
+    /** An exception that escaped from here would leave the owner waiting forever. */
+    private @Nullable Future<List<T>> pull() {
+        try {
+            return owner.pull();
+        } catch (RuntimeException invalid) {
+            return Future.failedFuture(invalid);
         }
     }
 

@@ -66,7 +66,7 @@ final class PullStream<T> implements PullLoop.Owner<T> {
     private final RetryPolicy policy;
     private final Source<T> source;
     private final PullLoop<T> loop;
-    private final UndeployHook undeployHook;
+    private final StreamHook hook;
     private final Promise<Void> closed = Promise.promise();
 
     private final AtomicLong demand = new AtomicLong(Long.MAX_VALUE);
@@ -95,8 +95,12 @@ final class PullStream<T> implements PullLoop.Owner<T> {
     /** The stream has ended, but the handler for that outcome has not been set yet. */
     private boolean owesOutcome;
 
+    /**
+     * @param client what identifies the client, or null if closing it need not wait for this stream
+     */
     PullStream(
             Context context,
+            @Nullable Object client,
             String name,
             RetryPolicy policy,
             ClientMetrics metrics,
@@ -106,7 +110,7 @@ final class PullStream<T> implements PullLoop.Owner<T> {
         this.policy = policy;
         this.source = source;
         this.loop = new PullLoop<>(context, name, policy, metrics, this);
-        this.undeployHook = UndeployHook.ofStream(context, this::onUndeploy);
+        this.hook = StreamHook.of(context, client, name, this::drain);
     }
 
     void handler(@Nullable Handler<T> newHandler) {
@@ -233,13 +237,15 @@ final class PullStream<T> implements PullLoop.Owner<T> {
         }
     }
 
-    private Future<?> onUndeploy() {
-        abort(
-                WalrusClientException.notSent(
-                        Kind.CLOSED,
-                        "the " + name + " was closed because its verticle was undeployed",
-                        null));
+    private Future<?> drain() {
+        String message = "the " + name + " was closed because " + hook.reason();
+        abort(WalrusClientException.notSent(Kind.CLOSED, message, null));
         return closed.future();
+    }
+
+    /** Whether it ends because its verticle, client or node does, so that no entry is at fault. */
+    boolean isDrained() {
+        return !isCancelled && WalrusClientException.isClosed(abortCause);
     }
 
     /** Makes the stream check whether it can continue. Any thread may call this. */
@@ -258,7 +264,7 @@ final class PullStream<T> implements PullLoop.Owner<T> {
         }
         if (!isStarted && handler != null && !isStopped()) {
             isStarted = true;
-            undeployHook.register();
+            hook.register();
             advance();
             return;
         }
@@ -348,11 +354,24 @@ final class PullStream<T> implements PullLoop.Owner<T> {
         isClosing = true;
         buffer.clear();
         loop.stop();
-        source.close().onComplete(done -> Contexts.run(context, this::signalEnd));
+        source.close()
+                .onFailure(this::warnOfCleanup)
+                .onComplete(done -> Contexts.run(context, this::signalEnd));
+    }
+
+    /** A stream that has failed reports its own cause, which explains this one too. */
+    private void warnOfCleanup(Throwable cause) {
+        if (isCancelled || isDrained()) {
+            PullLoop.LOGGER.log(
+                    Level.WARNING,
+                    "The {0} could not store its progress as it stopped, so entries may be redelivered: {1}",
+                    name,
+                    cause.getMessage());
+        }
     }
 
     private void signalEnd() {
-        undeployHook.cancel();
+        hook.cancel();
         Throwable cause = failure != null ? failure : isCancelled ? null : abortCause;
         failure = cause;
         // An end handler that is set after a failure must not mistake it for a normal end.

@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -72,6 +73,9 @@ import org.jspecify.annotations.Nullable;
  * delivery.
  */
 public final class TopicGroup {
+
+    /** With the longest reasons, this many receipts still fit the default limit of a frame. */
+    private static final int RECEIPTS_MAX = 1_000;
 
     private final Vertx vertx;
     private final VerbClient client;
@@ -233,16 +237,10 @@ public final class TopicGroup {
 
     Future<Void> acknowledgeIn(TransactionalProducer producer, List<TakenEntry> entries) {
         var parts = new ArrayList<Future<Reply>>();
-        byOrigin(entries)
-                .forEach(
-                        (origin, all) -> {
-                            for (int from = 0;
-                                    from < all.size();
-                                    from += Command.BATCH_ENTRIES_MAX) {
-                                int to = Math.min(all.size(), from + Command.BATCH_ENTRIES_MAX);
-                                parts.add(acknowledgeIn(producer, origin, all.subList(from, to)));
-                            }
-                        });
+        inParts(
+                entries,
+                Command.BATCH_ENTRIES_MAX,
+                (origin, some) -> parts.add(acknowledgeIn(producer, origin, some)));
         return Future.join(parts).mapEmpty();
     }
 
@@ -261,7 +259,12 @@ public final class TopicGroup {
                 index ->
                         new AckBatches(
                                 (ids, receipts) ->
-                                        sendAcknowledgements(new Origin(index, ids), receipts)));
+                                        sendAcknowledgements(new Origin(index, ids), receipts),
+                                this::awaitAtClose));
+    }
+
+    private void awaitAtClose(Future<?> answered) {
+        client.awaitAtClose("group " + name + " of " + topic, answered);
     }
 
     /** Later acknowledgements wait for this reply, so it must not go to a blocked worker thread. */
@@ -312,6 +315,11 @@ public final class TopicGroup {
                 (at, some) -> new GroupCommand.Extend(at, name, holdMillis, receipts(some)));
     }
 
+    /** Returns what identifies the client in a {@link StreamHook}. */
+    Object client() {
+        return client.identity();
+    }
+
     ClientMetrics metrics() {
         return client.clientMetrics();
     }
@@ -336,12 +344,13 @@ public final class TopicGroup {
     private Future<List<TakenEntry>> askForLateOnes(
             List<TakenEntry> entries, BiFunction<String, List<TakenEntry>, GroupCommand> request) {
         var parts = new ArrayList<Future<List<TakenEntry>>>();
-        byOrigin(entries)
-                .forEach(
-                        (origin, some) ->
-                                parts.add(
-                                        requests.ask(origin, at -> request.apply(at, some))
-                                                .map(reply -> lateOnes(some, reply))));
+        inParts(
+                entries,
+                RECEIPTS_MAX,
+                (origin, some) ->
+                        parts.add(
+                                requests.ask(origin, at -> request.apply(at, some))
+                                        .map(reply -> lateOnes(some, reply))));
         return parts.size() == 1
                 ? parts.get(0)
                 : Future.join(parts)
@@ -350,6 +359,19 @@ public final class TopicGroup {
                                         parts.stream()
                                                 .flatMap(part -> part.result().stream())
                                                 .toList());
+    }
+
+    private static void inParts(
+            List<TakenEntry> entries, int sizeMax, BiConsumer<Origin, List<TakenEntry>> send) {
+        byOrigin(entries)
+                .forEach(
+                        (origin, all) -> {
+                            for (int from = 0; from < all.size(); from += sizeMax) {
+                                send.accept(
+                                        origin,
+                                        all.subList(from, Math.min(all.size(), from + sizeMax)));
+                            }
+                        });
     }
 
     static Map<Origin, List<TakenEntry>> byOrigin(List<TakenEntry> entries) {
@@ -461,8 +483,9 @@ public final class TopicGroup {
      * Returns a Reactive Streams publisher that takes entries on demand. Each subscriber gets its
      * own {@link #stream}, which holds up to 2,000 entries until they are confirmed or rejected.
      *
-     * <p>When a subscription ends, its oldest unconfirmed entry may be the cause, so that entry's
-     * hold is left to expire. The others are given back, and their deliveries do not count.
+     * <p>When a subscriber cancels, an unconfirmed entry may be the cause. The hold of the oldest
+     * one among those with the most deliveries is left to expire. The others are given back, and
+     * their deliveries do not count. Closing the client gives back all of them.
      */
     public Flow.Publisher<Delivery<TakenEntry>> publisher(TakeOptions options) {
         return StreamPublisher.ofDeliveries(feeds(options), entry -> entry);

@@ -72,6 +72,7 @@ public final class TopicReader implements ReadStream<Entry> {
     private static final int LOOK_MILLIS = 2_000;
 
     private final Vertx vertx;
+    private final VerbClient client;
     private final Context context;
     private final TopicReaderOptions options;
     private final String topic;
@@ -108,6 +109,7 @@ public final class TopicReader implements ReadStream<Entry> {
             TopicReaderOptions options) {
         this.context = Contexts.ofCaller(vertx);
         this.vertx = context.owner();
+        this.client = client;
         this.transports = transports;
         this.tracing = client.tracing();
         this.metrics = client.clientMetrics();
@@ -115,7 +117,14 @@ public final class TopicReader implements ReadStream<Entry> {
         this.options = options;
         this.hasCursor = !options.getCursor().isEmpty();
         this.policy = RetryPolicy.of(options);
-        this.stream = new PullStream<>(context, "reader of " + topic, policy, metrics, reads);
+        this.stream =
+                new PullStream<>(
+                        context,
+                        hasCursor ? client.identity() : null,
+                        "reader of " + topic,
+                        policy,
+                        metrics,
+                        reads);
         partitions.add(open(topic, options.getTopicId(), options));
         this.ranges = options.getEnds().isEmpty() ? null : openRanges();
     }
@@ -269,6 +278,7 @@ public final class TopicReader implements ReadStream<Entry> {
         }
         Promise<Void> committed = Promise.promise();
         Contexts.run(context, () -> eachCursor(ReaderCursor::commit).onComplete(committed));
+        client.awaitAtClose("reader of " + topic, committed.future());
         return Contexts.onCaller(committed.future());
     }
 
@@ -364,6 +374,9 @@ public final class TopicReader implements ReadStream<Entry> {
                     processed.complete();
                     Promise<Void> done = Promise.promise();
                     Contexts.run(context, () -> onConfirmed(cursor).onComplete(done));
+                    if (stream.isStopped()) {
+                        client.awaitAtClose("reader of " + topic, done.future());
+                    }
                     return done.future();
                 }
                 return Future.succeededFuture();

@@ -50,6 +50,7 @@ public final class TopicTaker implements ReadStream<Buffer> {
         this.stream =
                 new PullStream<>(
                         Contexts.ofCaller(vertx),
+                        null,
                         "taker of " + topic,
                         RetryPolicy.TAKER,
                         client.clientMetrics(),

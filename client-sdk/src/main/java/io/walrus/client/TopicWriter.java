@@ -7,6 +7,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.streams.WriteStream;
+import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.TopicRecord;
 import java.util.List;
 import java.util.Objects;
@@ -23,7 +24,8 @@ import java.util.Objects;
  * flight may still be stored.
  *
  * <p>Writes may come from any thread. Handlers run and futures complete on the context that created
- * the writer. If the writer's verticle is undeployed, a lingering batch is sent immediately.
+ * the writer. If the writer's verticle is undeployed or its client is closed, a lingering batch is
+ * sent immediately.
  */
 public final class TopicWriter implements WriteStream<Buffer> {
 
@@ -39,6 +41,8 @@ public final class TopicWriter implements WriteStream<Buffer> {
     private final Vertx vertx;
     private final String topic;
     private final TopicWriterOptions options;
+    private final int batchWeightMax;
+    private final Object client;
     private final BatchSender sender;
     private final Tracing tracing;
     private final Context context;
@@ -63,6 +67,8 @@ public final class TopicWriter implements WriteStream<Buffer> {
 
         this.topic = topic;
         this.options = options;
+        this.batchWeightMax = client.frameBytesMax() - CommandWriter.SMALL_BODY_BYTES_MAX;
+        this.client = client.identity();
         this.tracing = client.tracing();
         this.sender = new BatchSender(client, topic);
         this.queueBytesMax = options.getQueueBytesMax();
@@ -116,7 +122,7 @@ public final class TopicWriter implements WriteStream<Buffer> {
                 sendGathered();
             }
             if (gathering == null) {
-                gathering = new WriterBatch(context, options);
+                gathering = new WriterBatch(context, options, batchWeightMax);
                 begun = gathering;
             }
             acknowledged = gathering.future();
@@ -140,26 +146,24 @@ public final class TopicWriter implements WriteStream<Buffer> {
     }
 
     private void sendSoon(WriterBatch begun) {
-        if (options.getLingerMillis() == 0) {
-            Contexts.post(context, () -> sendIfGathering(begun));
-            return;
-        }
-        UndeployHook flush =
-                UndeployHook.ofStream(
+        StreamHook flush =
+                StreamHook.of(
                         context,
+                        client,
+                        "writer to " + topic,
                         () -> {
                             sendIfGathering(begun);
                             return begun.future();
                         });
+        flush.register();
+        begun.future().onComplete(settled -> flush.cancel());
+        if (options.getLingerMillis() == 0) {
+            Contexts.post(context, () -> sendIfGathering(begun));
+            return;
+        }
         long timer =
                 Contexts.after(context, options.getLingerMillis(), () -> sendIfGathering(begun));
-        flush.register();
-        begun.future()
-                .onComplete(
-                        settled -> {
-                            vertx.cancelTimer(timer);
-                            flush.cancel();
-                        });
+        begun.future().onComplete(settled -> vertx.cancelTimer(timer));
     }
 
     private synchronized void sendIfGathering(WriterBatch batch) {

@@ -83,8 +83,8 @@ public final class TopicWriterOptions {
     }
 
     /**
-     * Sets the maximum number of payload bytes in a batch, from 1 byte to 64 MiB. Keep it below the
-     * server's frame limit.
+     * Sets the maximum number of payload bytes in a batch, from 1 byte to 64 MiB. A batch also
+     * stays within the client's {@code frameBytesMax}.
      */
     public TopicWriterOptions setBatchBytesMax(int batchBytesMax) {
         this.batchBytesMax =

@@ -8,6 +8,7 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.SocketAddress;
 import io.walrus.internal.InProcessLink;
+import io.walrus.internal.RunningStreams;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
@@ -43,6 +44,10 @@ final class VerbClient implements WalrusClient {
     private final Vertx vertx;
     private final Context eventLoop;
     private final CommandTransport transport;
+
+    /** Identifies this client among the {@link RunningStreams}. */
+    private final Object identity;
+
     private final Incarnations incarnations = new Incarnations(System::nanoTime);
     private final RecordFallback toPayloads = new RecordFallback(System::nanoTime);
     private final RecordFallback toOffsets = new RecordFallback(System::nanoTime);
@@ -55,6 +60,7 @@ final class VerbClient implements WalrusClient {
     private final KeyConditions conditions = new KeyConditions(counts);
     private final PartitionRouter router;
     private final TransactionPool transactions;
+    private final int frameBytesMax;
     private final Tracing tracing;
     private final ClientMetrics metrics;
 
@@ -69,24 +75,27 @@ final class VerbClient implements WalrusClient {
     }
 
     VerbClient(Vertx vertx, CommandTransport transport, WalrusClientOptions options) {
-        this(vertx, transport, null, options, null, null);
+        this(vertx, transport, transport, null, options, null, null);
     }
 
     private VerbClient(
             Vertx vertx,
             CommandTransport transport,
-            IdempotentAppends appends,
+            Object identity,
+            @Nullable IdempotentAppends appends,
             WalrusClientOptions options,
             @Nullable SocketAddress server,
             @Nullable InProcessTransport inProcess) {
         this.inProcess = inProcess;
         this.vertx = vertx;
         this.transport = transport;
+        this.identity = identity;
         this.appends = appends;
         this.eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
         this.router = new PartitionRouter(eventLoop, counts);
         this.tracing = new Tracing(eventLoop, options, server);
         this.metrics = options.getMetrics();
+        this.frameBytesMax = options.getFrameBytesMax();
         this.transactions =
                 new TransactionPool(
                         new TransactionRequests(this, eventLoop, options, System::nanoTime),
@@ -99,7 +108,8 @@ final class VerbClient implements WalrusClient {
         var transport = ConnectionRouter.create(eventLoop, options).alsoStopping(appendClock);
         SocketAddress server = options.socketAddresses().get(0);
         if (!options.isStoredOnce()) {
-            return new VerbClient(vertx, transport, null, options, server, null);
+            return new VerbClient(
+                    vertx, transport, transport.client(), null, options, server, null);
         }
         var leaders =
                 new LeaderConnections(
@@ -114,19 +124,29 @@ final class VerbClient implements WalrusClient {
         var appends =
                 new IdempotentAppends(vertx, eventLoop, transport, leaders, options, appendClock);
         transport.ended().onComplete(ended -> appends.abandon());
-        return new VerbClient(vertx, transport, appends, options, server, null);
+        return new VerbClient(vertx, transport, transport.client(), appends, options, server, null);
     }
 
     static VerbClient over(Vertx vertx, CommandTransport given, WalrusClientOptions options) {
-        ClientMetrics metrics = options.getMetrics();
-        if (!(given instanceof InProcessLink link) || !options.isStoredOnce()) {
-            return new VerbClient(
-                    vertx, new CallerContextTransport(vertx, given, metrics), options);
-        }
         Context eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
-        var inProcess = new InProcessTransport(eventLoop, given, link, options);
-        var transport = new CallerContextTransport(vertx, inProcess, metrics);
-        return new VerbClient(vertx, transport, inProcess.appends(), options, null, inProcess);
+        InProcessTransport inProcess =
+                given instanceof InProcessLink link && options.isStoredOnce()
+                        ? new InProcessTransport(eventLoop, given, link, options)
+                        : null;
+        // Two clients may share an application's own transport, but never a link to a node.
+        Object identity = given instanceof InProcessLink ? given : new Object();
+        var transport =
+                new CallerContextTransport(
+                        vertx,
+                        inProcess == null ? given : inProcess,
+                        identity,
+                        options.getMetrics());
+        if (given instanceof InProcessLink link) {
+            // This also removes the client's hook, which would keep the stopped node in the heap.
+            link.beforeStop(transport::close);
+        }
+        IdempotentAppends appends = inProcess == null ? null : inProcess.appends();
+        return new VerbClient(vertx, transport, identity, appends, options, null, inProcess);
     }
 
     @Override
@@ -676,18 +696,35 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Void> close() {
+        return Contexts.closingOnCaller(
+                RunningStreams.drain(stream -> identity.equals(stream.client()))
+                        .compose(drained -> closeTransport()));
+    }
+
+    private Future<Void> closeTransport() {
         transactions.close();
         if (inProcess != null) {
-            return Contexts.closingOnCaller(
-                    inProcess.drain().eventually(router::close).eventually(transport::close));
+            return inProcess.drain().eventually(router::close).eventually(transport::close);
         }
-        return Contexts.closingOnCaller(
-                router.close()
-                        .compose(
-                                drained ->
-                                        appends == null
-                                                ? transport.close()
-                                                : appends.close().eventually(transport::close)));
+        return router.close()
+                .compose(
+                        drained ->
+                                appends == null
+                                        ? transport.close()
+                                        : appends.close().eventually(transport::close));
+    }
+
+    int frameBytesMax() {
+        return frameBytesMax;
+    }
+
+    Object identity() {
+        return identity;
+    }
+
+    /** Makes closing this client wait briefly for a request that it may have yet to send. */
+    void awaitAtClose(String name, Future<?> answered) {
+        StreamHook.awaitAtClose(eventLoop, identity, name, answered);
     }
 
     Tracing tracing() {

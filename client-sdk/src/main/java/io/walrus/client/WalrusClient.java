@@ -762,8 +762,9 @@ public interface WalrusClient {
     Future<Reply> send(Command command);
 
     /**
-     * Closes the client. New requests are rejected, and pending ones may complete or time out
-     * before the client disconnects.
+     * Closes the client. Its workers and streams stop first, and get up to five seconds to
+     * acknowledge, give back and commit their entries; see {@link GroupWorker}. New requests are
+     * then rejected, and pending ones may complete or time out before the client disconnects.
      */
     Future<Void> close();
 

@@ -11,12 +11,17 @@ import java.util.List;
 final class WriterBatch {
 
     private final TopicWriterOptions options;
+    private final int weightMax;
     private final List<TopicRecord> entries = new ArrayList<>();
     private final Promise<Void> acknowledged;
     private long bytes;
     private long weight;
 
-    WriterBatch(Context context, TopicWriterOptions options) {
+    /**
+     * @param weightMax what fits into a request, whatever the options allow
+     */
+    WriterBatch(Context context, TopicWriterOptions options, int weightMax) {
+        this.weightMax = weightMax;
         this.acknowledged = Contexts.promise(context);
         this.options = options;
     }
@@ -28,8 +33,10 @@ final class WriterBatch {
     }
 
     boolean hasRoomFor(long recordBytes) {
-        return entries.size() < options.getBatchEntriesMax()
-                && (entries.isEmpty() || bytes + recordBytes <= options.getBatchBytesMax());
+        boolean fits =
+                bytes + recordBytes <= options.getBatchBytesMax()
+                        && weight + recordBytes + TopicWriter.ENTRY_BYTES <= weightMax;
+        return entries.size() < options.getBatchEntriesMax() && (entries.isEmpty() || fits);
     }
 
     boolean isFull() {

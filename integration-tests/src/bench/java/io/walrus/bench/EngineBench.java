@@ -13,6 +13,7 @@ import io.walrus.bench.teams.TeamsBench;
 import io.walrus.bench.tiering.TieringBench;
 import io.walrus.bench.topics.TopicsBench;
 import io.walrus.bench.wire.WireBench;
+
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -81,6 +82,9 @@ public final class EngineBench {
         }
         if (args.length > 0 && args[0].equals("sick")) {
             System.exit(SickBench.run(args, System.out, System.err));
+        }
+        if (args.length > 0 && args[0].equals("workers")) {
+            System.exit(WorkersBench.run(args, System.out, System.err));
         }
         BenchOptions options;
         try {

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * A cluster whose nodes all run in this process, for development and tests. Each node has its own
@@ -136,9 +137,13 @@ public final class LocalCluster {
      * Their files are kept.
      */
     public Future<Void> stop() {
-        // A node needs the others to store its cursors.
-        return Future.join(nodes.stream().map(WalrusNode::storeCursors).toList())
-                .compose(stored -> Future.join(nodes.stream().map(WalrusNode::stopAtOnce).toList()))
-                .mapEmpty();
+        // A node needs the others to serve its last streams, and to store its cursors.
+        return onEach(WalrusNode::drainStreams)
+                .compose(drained -> onEach(WalrusNode::storeCursors))
+                .compose(stored -> onEach(WalrusNode::stopAtOnce));
+    }
+
+    private Future<Void> onEach(Function<WalrusNode, Future<Void>> step) {
+        return Future.join(nodes.stream().map(step).toList()).mapEmpty();
     }
 }

@@ -143,8 +143,10 @@ public final class WalrusNode {
     }
 
     /**
-     * Stops the node. It first hands its topics over to other live nodes, for at most five seconds,
-     * or until no topic has moved for three seconds. It then rejects new requests, finishes those
+     * Stops the node. The workers and streams of its {@linkplain #client clients} stop first, as
+     * they do when a client is closed, and share consumers get a second to acknowledge their
+     * records. It then hands its topics over to other live nodes, for at most five seconds, or
+     * until no topic has moved for three seconds. Finally, it rejects new requests, finishes those
      * in progress and releases its resources. This method may be called more than once; each future
      * completes when the node has stopped.
      *
@@ -156,14 +158,18 @@ public final class WalrusNode {
         // ended.
         return stopOnce(
                 () ->
-                        Future.<Void>succeededFuture()
-                                .compose(begun -> wiring.transferLeadership())
+                        drainStreams()
+                                .compose(drained -> wiring.transferLeadership())
                                 .eventually(wiring::stop));
     }
 
     /** Like {@link #stop}, and leaves it to the others to notice: for when they stop too. */
     Future<Void> stopAtOnce() {
-        return stopOnce(wiring::stop);
+        return stopOnce(() -> drainStreams().eventually(wiring::stop));
+    }
+
+    Future<Void> drainStreams() {
+        return wiring.drainStreams();
     }
 
     Future<Void> storeCursors() {
@@ -224,7 +230,7 @@ public final class WalrusNode {
     /** Any work may have been left half done, so the node does not even hand over its topics. */
     private void stopAfter(OutOfMemoryError error) {
         try {
-            stopAtOnce().onFailure(this::logStopFailure);
+            stopOnce(wiring::stop).onFailure(this::logStopFailure);
         } finally {
             wiring.tellFailure(error);
         }

@@ -9,13 +9,16 @@ import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
  * After each test, waits until the {@link MemoryAudit} of the nodes that its class has started in
- * this JVM finds nothing. JUnit finds this by its service file.
+ * this JVM finds nothing. JUnit finds this by its service file. A test may take the audit as a
+ * parameter.
  */
 public final class MemoryIsReturned
-        implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
+        implements BeforeAllCallback, AfterEachCallback, AfterAllCallback, ParameterResolver {
 
     private static final ExtensionContext.Namespace NAMESPACE =
             ExtensionContext.Namespace.create(MemoryIsReturned.class);
@@ -30,8 +33,22 @@ public final class MemoryIsReturned
     }
 
     @Override
+    public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
+        return parameter.getParameter().getType() == MemoryAudit.class;
+    }
+
+    @Override
+    public MemoryAudit resolveParameter(ParameterContext parameter, ExtensionContext context) {
+        return auditOf(context);
+    }
+
+    private static MemoryAudit auditOf(ExtensionContext context) {
+        return context.getStore(NAMESPACE).get(MemoryAudit.class, MemoryAudit.class);
+    }
+
+    @Override
     public void afterEach(ExtensionContext context) {
-        MemoryAudit audit = context.getStore(NAMESPACE).get(MemoryAudit.class, MemoryAudit.class);
+        MemoryAudit audit = auditOf(context);
         if (audit.findings().isEmpty()) {
             return;
         }

@@ -2,6 +2,7 @@ package io.walrus.bench.kafka;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+
 import io.walrus.bench.EngineBench;
 import io.walrus.bench.kafka.KafkaRow.Measure;
 import io.walrus.bench.kafka.KafkaRow.Workload;
@@ -9,6 +10,12 @@ import io.walrus.bench.machine.LimitedLink;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
 import io.walrus.bench.wire.ClassCache;
+
+import org.HdrHistogram.Histogram;
+import org.apache.kafka.clients.NetworkClient;
+import org.apache.kafka.clients.producer.internals.Sender;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
@@ -21,10 +28,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Predicate;
-import org.HdrHistogram.Histogram;
-import org.apache.kafka.clients.NetworkClient;
-import org.apache.kafka.clients.producer.internals.Sender;
-import org.slf4j.LoggerFactory;
+import java.util.stream.Stream;
 
 /**
  * Measures Walrus and Kafka in turns, and prints a Markdown table.
@@ -273,8 +277,12 @@ public final class KafkaBench {
         if (measures.stream().anyMatch(small::contains)) {
             commitSmallTransactions(brokers, workload, isMeasured);
         }
-        if (measures.contains(Measure.SHARE_RATE)) {
+        if (Stream.of(Measure.SHARE_RATE, Measure.SHARE_EVEN, Measure.SHARE_BYTES)
+                .anyMatch(measures::contains)) {
             processBacklog(brokers, workload, isMeasured);
+        }
+        if (measures.contains(Measure.SHARE_SKEWED)) {
+            processSkewedBacklog(brokers, workload, isMeasured);
         }
         if (measures.contains(Measure.SHARE_P50) || measures.contains(Measure.SHARE_P99)) {
             deliverToShareConsumer(brokers, workload, isMeasured);
@@ -296,7 +304,7 @@ public final class KafkaBench {
         brokers.syncDisk();
         long serverNanos = brokers.cpuNanos();
         long clientNanos = ownCpuNanos();
-        try (ShareGroup group = new ShareGroup(brokers, topic, options)) {
+        try (ShareGroup group = new ShareGroup(brokers, topic, workload.partitions(), options)) {
             double rate = group.recordsPerSecond(records + workload.partitions());
             String note =
                     String.format(
@@ -307,6 +315,25 @@ public final class KafkaBench {
             brokers.checkShareStateSyncs();
             if (isMeasured) {
                 report(brokers, Measure.SHARE_RATE, workload, rate, note);
+                report(brokers, Measure.SHARE_EVEN, workload, rate, note);
+                report(
+                        brokers,
+                        Measure.SHARE_BYTES,
+                        workload,
+                        (double) group.receivedBytes() / records,
+                        "");
+            }
+        }
+        brokers.deleteTopic(topic);
+    }
+
+    private void processSkewedBacklog(Brokers brokers, Workload workload, boolean isMeasured)
+            throws Exception {
+        String topic = brokers.createTopic(workload.partitions(), Map.of());
+        try (ShareGroup group = new ShareGroup(brokers, topic, workload.partitions(), options)) {
+            double rate = group.skewedRecordsPerSecond();
+            if (isMeasured) {
+                report(brokers, Measure.SHARE_SKEWED, workload, rate, "");
             }
         }
         brokers.deleteTopic(topic);
@@ -319,7 +346,7 @@ public final class KafkaBench {
     private void deliverToShareConsumer(Brokers brokers, Workload workload, boolean isMeasured)
             throws Exception {
         String topic = brokers.createTopic(workload.partitions(), Map.of());
-        try (ShareGroup group = new ShareGroup(brokers, topic, options)) {
+        try (ShareGroup group = new ShareGroup(brokers, topic, workload.partitions(), options)) {
             Histogram micros = group.deliveryMicros();
             brokers.checkShareStateSyncs();
             if (isMeasured) {

@@ -32,6 +32,9 @@ record KafkaRow(Measure measure, Workload workload) {
         SHARE_RATE("share-rate-%4$s", "records/s", 1.2),
         SHARE_P50("share-p50-%4$s", "µs", 1),
         SHARE_P99("share-p99-%4$s", "µs", 1),
+        SHARE_EVEN("share-cluster-even", "records/s", 1),
+        SHARE_SKEWED("share-cluster-skewed", "records/s", 1),
+        SHARE_BYTES("share-cluster-bytes", "bytes per record", 1.1),
         START("start-n%d", "ms", 0.5),
         FIRST_START("first-start-n%d", "ms", Double.NaN),
         MEMORY_IDLE("memory-idle-n%d", "MiB per node", 0.5),
@@ -147,6 +150,9 @@ record KafkaRow(Measure measure, Workload workload) {
                         rows.add(new KafkaRow(measure, new Workload(nodes, 1, "none", isDurable)));
                     }
                 }
+            } else if (measure.nameFormat.startsWith("share-cluster-")) {
+                String codec = measure == Measure.SHARE_BYTES ? "zstd" : "none";
+                rows.add(new KafkaRow(measure, new Workload(3, 12, codec, true)));
             } else if (measure.usesShareGroup()) {
                 for (boolean isDurable : List.of(true, false)) {
                     rows.add(new KafkaRow(measure, new Workload(1, 1, "none", isDurable)));

@@ -2,6 +2,17 @@ package io.walrus.bench.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import org.HdrHistogram.Histogram;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Metric;
+import org.apache.kafka.common.MetricName;
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,6 +22,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -21,25 +33,22 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import org.HdrHistogram.Histogram;
-import org.apache.kafka.clients.consumer.KafkaShareConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicIdPartition;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a new share group on a topic with one partition. Its consumers have Kafka's default
- * settings, so each poll accepts the records of the previous one. A run fails unless every record
- * is delivered once, and the server confirms its acknowledgement.
+ * One run of a new share group on one topic. Its consumers have Kafka's default acknowledgement
+ * mode, so each poll accepts the records of the previous one. A run fails unless every record is
+ * delivered once, and the server confirms its acknowledgement.
  */
 final class ShareGroup implements AutoCloseable {
     /** Enough for every consumer to get a full poll within the first tenth, which is not timed. */
     static final long BACKLOG_RECORDS_MIN = 50_000;
 
     private static final int CONSUMERS = 8;
+    private static final int SKEWED_RECORDS = 1_000;
+
+    /** Lets Kafka spread the partitions over consumers that have just joined. */
+    private static final long SETTLING_MILLIS = 3_000;
+
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
     private static final long TIMEOUT_SECONDS = 120;
 
@@ -56,7 +65,9 @@ final class ShareGroup implements AutoCloseable {
 
     private final Brokers brokers;
     private final String topic;
+    private final int partitions;
     private final KafkaOptions options;
+    private final AtomicLong receivedBytes = new AtomicLong();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Future<?>> consumers = new ArrayList<>();
     private final AtomicLong deliveries = new AtomicLong();
@@ -69,10 +80,11 @@ final class ShareGroup implements AutoCloseable {
     private @Nullable Exception failure;
 
     /** The group has the name of the topic, and starts at its first record. */
-    ShareGroup(Brokers brokers, String topic, KafkaOptions options)
+    ShareGroup(Brokers brokers, String topic, int partitions, KafkaOptions options)
             throws ExecutionException, InterruptedException {
         this.brokers = brokers;
         this.topic = topic;
+        this.partitions = partitions;
         this.options = options;
         brokers.configureGroup(topic, Map.of("share.auto.offset.reset", "earliest"));
     }
@@ -84,15 +96,60 @@ final class ShareGroup implements AutoCloseable {
      * the final acknowledgements are confirmed by fetches that wait for more records.
      */
     double recordsPerSecond(long records) throws Exception {
+        CountDownLatch joined = new CountDownLatch(CONSUMERS);
+        Callable<Double> rate = rateOf(records);
+        for (int i = 0; i < CONSUMERS; i++) {
+            startConsumer(awaitingOthers(joined), Map.of());
+        }
+        return rate.call();
+    }
+
+    /**
+     * Likewise, for consumers that take one record at a time, and a backlog that then arrives in
+     * one partition.
+     */
+    double skewedRecordsPerSecond() throws Exception {
+        Callable<Double> rate = rateOf(partitions + SKEWED_RECORDS);
+        for (int i = 0; i < CONSUMERS; i++) {
+            startConsumer(
+                    () -> {},
+                    Map.of("share.acquire.mode", "record_limit", "max.poll.records", "1"));
+        }
+        timeOf(partitions).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        Thread.sleep(SETTLING_MILLIS);
+        try (var producer = newProducer("5")) {
+            for (int i = 0; i < SKEWED_RECORDS; i++) {
+                var unused = producer.send(new ProducerRecord<>(topic, 0, null, event()));
+            }
+        }
+        return rate.call();
+    }
+
+    /** Returns what waits for all records, and then gives the rate without the outer tenths. */
+    private Callable<Double> rateOf(long records) {
         long tenth = records / 10;
         Future<Long> start = timeOf(tenth);
         Future<Long> end = timeOf(records - tenth);
-        CountDownLatch joined = new CountDownLatch(CONSUMERS);
-        for (int i = 0; i < CONSUMERS; i++) {
-            startConsumer(awaitingOthers(joined));
-        }
-        finish(records);
-        return (records - 2 * tenth) * 1e9 / (end.get() - start.get());
+        return () -> {
+            finish(records);
+            return (records - 2 * tenth) * 1e9 / (end.get() - start.get());
+        };
+    }
+
+    /** Returns the bytes that the consumers have received, once they have stopped. */
+    long receivedBytes() {
+        return receivedBytes.get();
+    }
+
+    private byte[] event() {
+        return PerfTools.orderEvent(new Random(1), options.recordBytes).getBytes(UTF_8);
+    }
+
+    private KafkaProducer<byte[], byte[]> newProducer(String lingerMillis) {
+        return new KafkaProducer<>(
+                brokers.clientConfig("linger.ms", lingerMillis, options.producerProperties),
+                new ByteArraySerializer(),
+                new ByteArraySerializer());
     }
 
     /** Keeps the first consumers from draining the topic before the last one has any records. */
@@ -108,18 +165,13 @@ final class ShareGroup implements AutoCloseable {
     /** Sends one record at a time, and returns the times until a waiting consumer has each. */
     Histogram deliveryMicros() throws Exception {
         BlockingQueue<Long> arrivals = new LinkedBlockingQueue<>();
-        startConsumer(() -> arrivals.add(System.nanoTime()));
-        String event = PerfTools.orderEvent(new Random(1), options.recordBytes);
-        var record = new ProducerRecord<byte[], byte[]>(topic, event.getBytes(UTF_8));
+        startConsumer(() -> arrivals.add(System.nanoTime()), Map.of());
+        var record = new ProducerRecord<byte[], byte[]>(topic, event());
         Histogram micros = new Histogram(3);
         // Brokers.createTopic has written the first record, and the second connects the producer.
         long untimed = 2;
         next(arrivals);
-        try (var producer =
-                new KafkaProducer<>(
-                        brokers.clientConfig("linger.ms", "0", options.producerProperties),
-                        new ByteArraySerializer(),
-                        new ByteArraySerializer())) {
+        try (var producer = newProducer("0")) {
             producer.send(record).get();
             next(arrivals);
             long start = System.nanoTime();
@@ -142,16 +194,17 @@ final class ShareGroup implements AutoCloseable {
         return nanos;
     }
 
-    private void startConsumer(Handler handler) {
-        consumers.add(threads.submit(() -> consume(handler)));
+    private void startConsumer(Handler handler, Map<String, String> settings) {
+        Map<String, Object> config =
+                brokers.clientConfig("group.id", topic, options.consumerProperties);
+        config.putAll(settings);
+        consumers.add(threads.submit(() -> consume(handler, config)));
     }
 
-    private void consume(Handler handler) {
+    private void consume(Handler handler, Map<String, Object> config) {
         try (var consumer =
                 new KafkaShareConsumer<>(
-                        brokers.clientConfig("group.id", topic, options.consumerProperties),
-                        new ByteArrayDeserializer(),
-                        new ByteArrayDeserializer())) {
+                        config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             consumer.setAcknowledgementCommitCallback(this::onAcknowledged);
             consumer.subscribe(List.of(topic));
             while (!isStopping) {
@@ -161,8 +214,15 @@ final class ShareGroup implements AutoCloseable {
                     handler.onRecords();
                 }
             }
+            consumer.metrics().forEach(this::countBytes);
         } catch (InterruptedException | RuntimeException stopped) {
             fail(stopped);
+        }
+    }
+
+    private void countBytes(MetricName name, Metric metric) {
+        if (name.name().equals("incoming-byte-total") && !name.tags().containsKey("node-id")) {
+            receivedBytes.addAndGet(((Number) metric.metricValue()).longValue());
         }
     }
 
@@ -172,10 +232,15 @@ final class ShareGroup implements AutoCloseable {
             fail(refusal);
             return;
         }
-        for (Set<Long> ofPartition : offsets.values()) {
-            ofPartition.forEach(offset -> acknowledged.set(Math.toIntExact(offset)));
-            acknowledgedCount += ofPartition.size();
-        }
+        offsets.forEach(
+                (partition, all) -> {
+                    all.forEach(
+                            offset ->
+                                    acknowledged.set(
+                                            Math.toIntExact(
+                                                    offset * partitions + partition.partition())));
+                    acknowledgedCount += all.size();
+                });
         completeMilestones();
     }
 
@@ -222,7 +287,7 @@ final class ShareGroup implements AutoCloseable {
     private synchronized boolean isComplete(long records) {
         return failure == null
                 && deliveries.get() == records
-                && acknowledged.nextClearBit(0) == records;
+                && acknowledged.cardinality() == records;
     }
 
     private synchronized IOException incomplete(long records) {

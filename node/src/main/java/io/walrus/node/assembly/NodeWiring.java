@@ -584,6 +584,12 @@ public final class NodeWiring {
         return left.future();
     }
 
+    /** See {@link LocalVerticle#drainStreams}. */
+    public Future<Void> drainStreams() {
+        LocalVerticle open = local;
+        return open == null ? Future.succeededFuture() : open.drainStreams();
+    }
+
     /**
      * Gives what this node leads to others, so that its end is a pause for writers and not a
      * failover. The future succeeds even if the handover fails or stalls.

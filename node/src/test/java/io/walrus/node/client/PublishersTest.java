@@ -401,6 +401,33 @@ class PublishersTest {
     }
 
     @Test
+    void recordThatCannotBeDecodedIsTheOnlyOneThatIsBlamed() {
+        app.fill("7", "seven", "8");
+        await(app.group.create(new TopicGroupOptions().setDeliveriesMax(1)));
+
+        subscribe(numbers().publisher("workers", new TakeOptions())).awaitFailure(LIMIT);
+
+        until(() -> app.state("dead_letters") == 1);
+        assertThat(app.takeAvailable()).containsExactlyInAnyOrder("7", "8");
+    }
+
+    @Test
+    void cancelBlamesTheEntryThatWasDeliveredMostOften() {
+        fill(2);
+        List<TakenEntry> taken = await(app.group.take(new TakeOptions()));
+        await(app.group.giveBack(List.of(taken.get(1)), 0, "failed"));
+        List<TakenEntry> again = await(app.group.take(new TakeOptions()));
+        await(app.group.giveBack(List.of(taken.get(0)), 0, "failed"));
+        await(app.group.giveBack(again, 0, "failed"));
+        var subscriber = subscribe(app.group.publisher(new TakeOptions()), 2).awaitItems(2, LIMIT);
+
+        subscriber.cancel();
+
+        until(() -> app.state("taken") == 1);
+        assertThat(app.takeAvailable()).containsExactly("0");
+    }
+
+    @Test
     void groupKeepsHoldingAnUnconfirmedEntry() {
         fill(1);
         var extensions = new CopyOnWriteArrayList<GroupCommand.Extend>();

@@ -41,12 +41,17 @@ final class RevokedDeliveryTest {
                 assertThat(root.ask("GROUPSET " + topic + " g 1 0 1 dead")).isEqualTo("OK");
             }
             root.ask("PUT secret early");
+            root.ask("PARTS wide 3");
+            root.ask("GROUPSET wide g 1 0 1 dead");
+            root.ask("PUT wide@2 spread");
             worker.send(take("jobs"));
             reader.send("WAIT jobs 0 0 60000");
             reader.send("GET jobs");
             // The second TAKE gets its entry at once, but its reply has to wait for the first.
             narrowed.send(take("kept"));
             narrowed.send(take("secret"));
+            narrowed.send("TAKEANY wide g 10 1000 600000 60000 0");
+            await().until(() -> root.ask("GROUP wide g").contains("\"taken\":1"));
             await().until(() -> root.ask("GROUP secret g").contains("\"taken\":1"));
 
             write(file, ROOT.entry(), NARROWED.entry().replace("*", "kept"));
@@ -56,9 +61,11 @@ final class RevokedDeliveryTest {
             root.ask("PUT jobs late");
             root.ask("PUT kept allowed");
             assertThat(narrowed.receive()).endsWith("allowed");
-            assertThat(narrowed.receive()).startsWith("ERR FORBIDDEN");
+            assertThat(List.of(narrowed.receive(), narrowed.receive()))
+                    .allMatch(reply -> reply.startsWith("ERR FORBIDDEN"));
             // These groups allow only one delivery.
             assertThat(root.ask(take("secret"))).endsWith("early");
+            assertThat(root.ask(take("wide@2"))).endsWith("spread");
             assertThat(root.ask(take("jobs"))).endsWith("late");
             assertThat(root.ask("GET jobs")).isEqualTo("OK late");
         }

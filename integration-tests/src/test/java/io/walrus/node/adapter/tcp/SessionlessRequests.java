@@ -91,6 +91,7 @@ public final class SessionlessRequests {
         } else if (command instanceof Command.OnTopic onTopic
                 && !(command instanceof Command.Register)
                 && !(command instanceof RecordCommand.WaitAny)
+                && command.verb() != Verb.TAKEANY
                 && !(command instanceof LossCommand)
                 && !(command instanceof KafkaCommand.KafkaOffsets)
                 && command.verb() != Verb.USAGE

@@ -99,7 +99,11 @@ final class LocalSession {
 
     /** Carries out one command; the answer is called once, also for a refusal. */
     void ask(Command command, Consumer<Reply> answer) {
-        ask(command, command.verb() == Verb.WAIT || command.waitMillis() > 0, answer);
+        ask(command, isLongPoll(command), answer);
+    }
+
+    static boolean isLongPoll(Command command) {
+        return command.verb() == Verb.WAIT || command.waitMillis() > 0;
     }
 
     /**
@@ -320,7 +324,7 @@ final class LocalSession {
                         .formatted(options.inFlightRequestsMax(), options.inFlightBytesMax()));
     }
 
-    private static Reply stopping() {
+    static Reply stopping() {
         return new Reply.Err(ErrorCode.STOPPING, "the node or this client has been closed");
     }
 }

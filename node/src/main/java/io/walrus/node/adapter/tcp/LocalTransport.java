@@ -9,6 +9,7 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects a client to the node in the same process; any thread. {@link LocalSession} says what the
@@ -16,7 +17,9 @@ import java.util.function.Supplier;
  */
 public final class LocalTransport implements CommandTransport, InProcessLink {
 
-    private final LocalSession session;
+    /** Null once it has finished, so that a client does not keep a stopped node in the heap. */
+    private volatile @Nullable LocalSession session;
+
     private final ProtocolOptions options;
     private final Consumer<LocalTransport> whenClosed;
     private volatile Supplier<Future<Void>> beforeStop = Future::succeededFuture;
@@ -30,15 +33,21 @@ public final class LocalTransport implements CommandTransport, InProcessLink {
 
     @Override
     public Future<Reply> send(Command command) {
-        Promise<Reply> reply = Promise.promise();
-        session.ask(command, reply::complete);
-        return reply.future();
+        return ask(command, LocalSession.isLongPoll(command));
     }
 
     @Override
     public Future<Reply> resend(Command command) {
+        return ask(command, true);
+    }
+
+    private Future<Reply> ask(Command command, boolean isApart) {
+        LocalSession open = session;
+        if (open == null) {
+            return Future.succeededFuture(LocalSession.stopping());
+        }
         Promise<Reply> reply = Promise.promise();
-        session.ask(command, true, reply::complete);
+        open.ask(command, isApart, reply::complete);
         return reply.future();
     }
 
@@ -64,11 +73,19 @@ public final class LocalTransport implements CommandTransport, InProcessLink {
 
     @Override
     public Future<Void> close() {
-        return session.finish().onComplete(finished -> whenClosed.accept(this));
+        LocalSession open = session;
+        return open == null
+                ? Future.succeededFuture()
+                : open.finish()
+                        .andThen(
+                                finished -> {
+                                    session = null;
+                                    whenClosed.accept(this);
+                                });
     }
 
     /** Lets the client finish, and then refuses further requests. */
     Future<Void> stop() {
-        return beforeStop.get().eventually(session::finish);
+        return beforeStop.get().eventually(this::close);
     }
 }

@@ -2,6 +2,7 @@ package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
+import io.walrus.internal.RunningStreams;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -37,8 +38,17 @@ public final class LocalVerticle extends VerticleBase {
         return Future.succeededFuture();
     }
 
+    /** Stops the workers and streams that need this node, while it still serves them. */
+    public Future<Void> drainStreams() {
+        return RunningStreams.drainBeforeNode(vertx, connections);
+    }
+
     @Override
     public Future<?> stop() {
-        return Future.join(connections.stream().map(LocalTransport::stop).toList());
+        return drainStreams()
+                .compose(
+                        drained ->
+                                Future.join(
+                                        connections.stream().map(LocalTransport::stop).toList()));
     }
 }

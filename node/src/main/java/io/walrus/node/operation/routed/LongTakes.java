@@ -120,6 +120,9 @@ final class LongTakes {
         private final CompletableFuture<List<Buffer>> result = new CompletableFuture<>();
         private volatile boolean isEnded;
 
+        /** Until it has asked, it could miss an entry that was appended before its request. */
+        private volatile boolean hasAsked;
+
         private Worker(
                 String partition,
                 String state,
@@ -195,6 +198,7 @@ final class LongTakes {
         }
 
         private void ask(Consumer<Outcome> answer) {
+            hasAsked = true;
             Stages.onComplete(
                     CompletableFuture.completedStage(attempt).thenCompose(Supplier::get),
                     entries -> answer.accept(new Outcome(entries, null)),
@@ -252,7 +256,7 @@ final class LongTakes {
         /** The outcome for requests whose time is up before it is their turn. */
         private Outcome latest = Outcome.EMPTY;
 
-        private long latestNanos = clockNanos.getAsLong() - RECENT_NANOS;
+        private long latestNanos;
 
         Line(String topic, String state) {
             this.state = state;
@@ -345,7 +349,7 @@ final class LongTakes {
                     return;
                 }
                 outcome = latest;
-                isRecent = clockNanos.getAsLong() - latestNanos < RECENT_NANOS;
+                isRecent = worker.hasAsked && clockNanos.getAsLong() - latestNanos < RECENT_NANOS;
             }
             waiter.retrySoon();
             if (isRecent || outcome.refusal() != null || worker.isAbandoned()) {

@@ -11,8 +11,12 @@ import static io.walrus.metadata.Acl.Resource.TOPIC;
 import static io.walrus.metadata.Acl.Resource.TRANSACTIONAL_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.walrus.metadata.Acl;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.task.NodeMemory;
@@ -54,11 +58,13 @@ import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchResponse;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** Users with ACLs on the Kafka port. */
 @Tag("slow")
@@ -74,6 +80,39 @@ final class KafkaUserRightsTest {
     private final KafkaUser user = new KafkaUser(NODES);
     private final String own = user.name;
     private final Admin admin = NODES.admin(user.with());
+
+    @Test
+    void logNamesTheRightThatAShareConsumerLacksForItsDeadLetters() throws Exception {
+        createTopic(user);
+        String letters = own + "." + own + ".dead";
+        KafkaCluster.await(NODES.walrus().register(letters));
+        user.allow(TOPIC, READ);
+        user.allow(GROUP, READ);
+        var logger = (Logger) LoggerFactory.getLogger(ConnectionLog.class);
+        var events = new ListAppender<ILoggingEvent>();
+        events.start();
+        logger.addAppender(events);
+        try {
+            var consumer = NODES.shareConsumer(own, own, user.with());
+            // The client reports the refusal only at the end of a poll.
+            Awaitility.await()
+                    .pollInSameThread()
+                    .until(
+                            () ->
+                                    catchThrowable(() -> consumer.poll(Duration.ofMillis(20)))
+                                            instanceof TopicAuthorizationException);
+        } finally {
+            logger.detachAppender(events);
+        }
+
+        assertThat(List.copyOf(events.list))
+                .map(ILoggingEvent::getFormattedMessage)
+                .anySatisfy(
+                        line ->
+                                assertThat(line)
+                                        .contains("refused the share consumer", letters)
+                                        .containsIgnoringCase("write"));
+    }
 
     @ParameterizedTest
     @ValueSource(strings = {"classic", "consumer"})

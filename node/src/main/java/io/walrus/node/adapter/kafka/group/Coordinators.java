@@ -287,7 +287,7 @@ final class Coordinators implements AutoCloseable {
     /** An empty partition must not make the node load Kafka's coordinator. */
     private CompletionStage<Set<String>> topicsOf(StoredOffsets stored, String group) {
         return stored.state().isEmpty()
-                        && published.stream().noneMatch(one -> one.stored().equals(stored))
+                        && published.stream().noneMatch(one -> one.stored().equals(stored.state()))
                 ? CompletableFuture.completedStage(Set.of())
                 : read(stored, shard -> shard.topicsOf(group));
     }

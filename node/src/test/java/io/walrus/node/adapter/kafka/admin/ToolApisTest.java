@@ -224,7 +224,7 @@ class ToolApisTest {
         assertThat(admin.listPartitionReassignments().reassignments().get()).isEmpty();
         assertThat(admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get()).isEmpty();
         assertThat(admin.describeFeatures().featureMetadata().get().finalizedFeatures())
-                .containsOnlyKeys("transaction.version");
+                .containsOnlyKeys("transaction.version", "share.version");
     }
 
     private KafkaFuture<Void> create(String topic, Map<Integer, List<Integer>> assignment) {

@@ -29,6 +29,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.internals.ShareAcquireMode;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -59,6 +60,32 @@ final class ShareBatchesTest {
         assertThat(batchesIn(session.fetch(5))).containsExactly("lz4 20-29");
         assertThat(batchesIn(session.fetch(4))).containsExactly("none 30-33");
         assertThat(queue.report().taken()).isEqualTo(34);
+    }
+
+    @Test
+    void batchStaysWholeInATopicWithManyPartitions() throws IOException {
+        withBatches(2, "lz4", new TopicGroupOptions());
+        walrus.setPartitions(topic, 12);
+        queue.create(new TopicGroupOptions());
+        var session = new RawShareSession(NODE.connect(1), topic, "b");
+
+        for (String batch : List.of("lz4 0-9", "lz4 10-19")) {
+            List<PartitionData> reply =
+                    session.fetch(10).stream().filter(one -> one.partitionIndex() == 0).toList();
+            assertThat(batchesIn(reply)).containsExactly(batch);
+        }
+    }
+
+    /** A quota lowers the limit of bytes in the same way. */
+    @Test
+    void batchStaysWholeUnderALowLimitOfBytes() throws IOException {
+        RawShareSession session = withBatches(2, "lz4", new TopicGroupOptions());
+
+        ShareFetchResponseData reply =
+                session.client.call(
+                        session.request(100).setMaxBytes(50), 2, ShareFetchResponseData.class);
+
+        assertThat(batchesIn(RawShareSession.partitionsOf(reply))).containsExactly("lz4 0-9");
     }
 
     @Test

@@ -18,6 +18,8 @@ import io.walrus.report.GroupReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -28,6 +30,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.ListGroupsOptions;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
@@ -39,12 +43,15 @@ import org.apache.kafka.clients.consumer.ShareConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.InvalidGroupIdException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Kafka's share consumer and admin client, against three nodes. Each test has its own topic, and a
@@ -55,6 +62,7 @@ final class ShareGroupsTest {
     @RegisterExtension static final KafkaCluster CLUSTER = KafkaCluster.nodes(3);
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final String DELIVERY_LIMIT = "share.delivery.count.limit";
     private static final String MODE = "share.acknowledgement.mode";
 
     private final Admin admin = CLUSTER.admin();
@@ -197,6 +205,100 @@ final class ShareGroupsTest {
 
         await().atMost(PATIENCE)
                 .until(() -> walrus.group("poison", "poison").report().deadLetters() == 1);
+    }
+
+    @Test
+    void durationStartsAtTheTimestampsOfTheRecords() throws Exception {
+        walrus.register("mirrored");
+        var producer = CLUSTER.producer();
+        for (int hours : new int[] {48, 2, 0}) {
+            long timestamp = Instant.now().minus(Duration.ofHours(hours)).toEpochMilli();
+            producer.send(new ProducerRecord<>("mirrored", 0, timestamp, "key", hours + " h"))
+                    .get();
+        }
+        KafkaCluster.configureGroup(
+                admin, "mirrored", Map.of("share.auto.offset.reset", "by_duration:PT1H"));
+
+        assertThat(next(CLUSTER.shareConsumer("mirrored", "mirrored")))
+                .extracting(ConsumerRecord::value)
+                .containsExactly("0 h");
+    }
+
+    @Test
+    void deliveryLimitFollowsItsConfigWhenThatIsChangedOrRemoved() throws Exception {
+        BlockingGroup queue = queueWith("limited", new TopicGroupOptions(), "job");
+        KafkaCluster.configureGroup(admin, "limited", Map.of(DELIVERY_LIMIT, "2"));
+        var consumer = CLUSTER.shareConsumer("limited", "limited");
+        until(() -> queue.report().maxDeliveries() == 2, new ArrayList<>(), consumer);
+        consumer.close();
+
+        KafkaCluster.configureGroup(admin, "limited", Map.of(DELIVERY_LIMIT, "3"));
+        assertThat(queue.report().maxDeliveries()).isEqualTo(3);
+
+        var removal =
+                new AlterConfigOp(new ConfigEntry(DELIVERY_LIMIT, ""), AlterConfigOp.OpType.DELETE);
+        admin.incrementalAlterConfigs(
+                        Map.of(
+                                new ConfigResource(ConfigResource.Type.GROUP, "limited"),
+                                List.of(removal)))
+                .all()
+                .get();
+        assertThat(queue.report().maxDeliveries()).isEqualTo(5);
+    }
+
+    @Test
+    void onlyTheRecordThatEndsItsConsumersBecomesADeadLetter() {
+        BlockingGroup queue = queueWith("crashing", new TopicGroupOptions().setDeliveriesMax(3));
+        walrus.appendBatch(
+                "crashing",
+                IntStream.range(0, 40).mapToObj(i -> Buffer.buffer("job " + i)).toList());
+        var done = new HashSet<String>();
+
+        for (int crashes = 0; crashes < 3; crashes++) {
+            try (var consumer = CLUSTER.shareConsumer("crashing", "crashing", MODE, "explicit")) {
+                List<ConsumerRecord<String, String>> records = next(consumer);
+                while (records.stream().noneMatch(one -> one.value().equals("job 3"))) {
+                    records.forEach(consumer::acknowledge);
+                    records.forEach(one -> done.add(one.value()));
+                    records = next(consumer);
+                }
+            }
+        }
+        var last = CLUSTER.shareConsumer("crashing", "crashing", MODE, "explicit");
+        accept(last, 39 - done.size()).forEach(one -> done.add(one.value()));
+
+        assertThat(done).hasSize(39).doesNotContain("job 3");
+        await().atMost(PATIENCE).until(() -> queue.report().deadLetters() == 1);
+    }
+
+    /** Waiting out the fetches at the other brokers would take longer than the test's patience. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void consumerWithARecordLimitDoesNotWaitAtBrokersWithoutWork(boolean hasSeveralTopics) {
+        String group = "skewed-" + hasSeveralTopics;
+        List<String> topics =
+                IntStream.range(0, hasSeveralTopics ? 3 : 1).mapToObj(i -> group + i).toList();
+        for (String topic : topics) {
+            walrus.setPartitions(topic, hasSeveralTopics ? 1 : 3);
+            walrus.group(topic, group).create(new TopicGroupOptions());
+        }
+        walrus.appendBatch(topics.get(0) + "@0", Collections.nCopies(100, Buffer.buffer("job")));
+        var consumer =
+                CLUSTER.shareConsumer(
+                        group,
+                        topics.get(0),
+                        "share.acquire.mode",
+                        "record_limit",
+                        "max.poll.records",
+                        1,
+                        "fetch.max.wait.ms",
+                        2_000);
+        consumer.subscribe(topics);
+
+        var received = new ArrayList<ConsumerRecord<String, String>>();
+        until(() -> received.size() >= 100, received, consumer);
+
+        assertThat(received).extracting(ConsumerRecord::offset).doesNotHaveDuplicates();
     }
 
     @Test

@@ -1,0 +1,167 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.TakeOrigin;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.PinnedCommand;
+import io.walrus.protocol.Receipt;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Workers that wait in all partitions of a topic, while it grows and the cluster has faults. */
+@Tag("seeds")
+final class TakeAnySimulationTest {
+    private static final String JOBS = "jobs";
+    private static final String GROUP = "workers";
+    private static final int WAIT_MILLIS = 30_000;
+
+    private final Set<String> appended = new HashSet<>();
+    private final Set<String> worked = new HashSet<>();
+    private final Set<String> acknowledged = new HashSet<>();
+    private int appends;
+
+    static LongStream seeds() {
+        return Seeds.of(2);
+    }
+
+    @Test
+    void entryInAnyPartitionEndsTheWaitAtAnyNode() {
+        Script.run(
+                new Timeline(1, Seeds.trace()),
+                3,
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.NEWEST);
+                    Clients clients = script.clients;
+                    createGroup(clients, 12);
+                    for (int partition = 0; partition < 12; partition++) {
+                        clients.await(work(clients, 500));
+                        Future<?> waiting = work(clients, WAIT_MILLIS);
+                        clients.time.runFor(1_000);
+                        assertThat(waiting.isComplete()).isFalse();
+
+                        clients.await(append(clients, JOBS + "@" + partition));
+
+                        assertThat(clients.time.runUntil(waiting::isComplete, 200)).isTrue();
+                        assertThat(worked).hasSize(partition + 1);
+                    }
+                });
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void nothingAcknowledgedReturnsAndNothingElseIsLost(long seed) {
+        ConditionSimulationTest.simulate(
+                seed,
+                clients -> {
+                    Timeline time = clients.time;
+                    createGroup(clients, 4);
+                    for (int i = 0; i < 3; i++) {
+                        clients.repeat(50, () -> work(clients, time.oneOf(List.of(0, 20, 1_000))));
+                    }
+                    clients.repeat(100, () -> append(clients, JOBS));
+                    clients.repeat(3_000, () -> clients.connect().send(new Command.Roll(JOBS)));
+                    time.runFor(2_000);
+                    clients.insist(new RecordCommand.Partitions(JOBS, 6));
+                    new Faults(clients.cluster).runFor(15_000);
+                    clients.stop();
+                    assertThat(time.runUntil(clients::isIdle, 60_000)).isTrue();
+                    time.runFor(Network.DELAY_MILLIS_MAX);
+                    new Convergence(clients.cluster).await();
+
+                    long deadlineMillis = time.millis() + 120_000;
+                    while (!IntStream.range(0, 6)
+                            .allMatch(index -> Workers.isDone(clients, partition(index), GROUP))) {
+                        assertThat(time.millis())
+                                .as("the queue is finished in time")
+                                .isLessThan(deadlineMillis);
+                        clients.await(work(clients, 1_000));
+                    }
+                    assertThat(appended).isNotEmpty().isSubsetOf(worked);
+                });
+    }
+
+    private static void createGroup(Clients clients, int partitions) {
+        clients.insist(new RecordCommand.Partitions(JOBS, partitions));
+        for (int index = 0; index < partitions; index++) {
+            clients.insist(new GroupCommand.Set(partition(index), GROUP, 1, 0, 0, "dead"));
+        }
+    }
+
+    /** The simulation's clients use the stored names. */
+    private static String partition(int index) {
+        return new Partition(JOBS, index).storedName();
+    }
+
+    private Future<?> append(Clients clients, String topic) {
+        String value = "job " + ++appends;
+        return clients.connect()
+                .send(new Command.Put(topic, Buffer.buffer(value)))
+                .onSuccess(
+                        reply -> {
+                            if (reply instanceof Reply.Ok) {
+                                appended.add(value);
+                            }
+                        });
+    }
+
+    private Future<?> work(Clients clients, int waitMillis) {
+        Timeline time = clients.time;
+        var take =
+                new GroupCommand.Take(JOBS, GROUP, time.between(1, 8), 1 << 16, 2_000, waitMillis);
+        Set<String> finishedBefore = Set.copyOf(acknowledged);
+        return clients.connect()
+                .send(new GroupCommand.TakeAny(take, time.between(0, 100)))
+                .compose(
+                        reply ->
+                                reply instanceof Reply.Entries some
+                                        ? finish(clients, some.entries(), finishedBefore)
+                                        : Future.succeededFuture(reply));
+    }
+
+    private Future<Reply> finish(Clients clients, List<Buffer> reply, Set<String> finishedBefore) {
+        TakeOrigin origin = TakeOrigin.of(reply);
+        List<Buffer> entries = TakeOrigin.entriesOf(reply);
+        List<String> values =
+                entries.stream()
+                        .map(
+                                entry ->
+                                        StoredRecord.decode(Receipt.payloadOf(entry))
+                                                .record()
+                                                .payload()
+                                                .toString())
+                        .toList();
+        if (values.stream().anyMatch(finishedBefore::contains)) {
+            clients.time.fail("an acknowledged entry was redelivered among " + values);
+        }
+        worked.addAll(values);
+        var ack =
+                new GroupCommand.Acknowledge(
+                        partition(origin.partition()),
+                        GROUP,
+                        entries.stream().map(Receipt::of).toList());
+        return clients.connect()
+                .send(new PinnedCommand(origin.topicId(), origin.groupId(), ack))
+                .onSuccess(
+                        answer -> {
+                            if (answer instanceof Reply.Ok) {
+                                acknowledged.addAll(values);
+                            }
+                        });
+    }
+}
