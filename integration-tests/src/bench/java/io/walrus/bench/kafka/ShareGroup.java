@@ -106,11 +106,12 @@ final class ShareGroup implements AutoCloseable {
 
     /**
      * Likewise, for consumers that take one record at a time, and a backlog that then arrives in
-     * one partition.
+     * one partition. There is a consumer for each partition, because Kafka delivers only two
+     * records a second to one that has partitions on several brokers.
      */
     double skewedRecordsPerSecond() throws Exception {
         Callable<Double> rate = rateOf(partitions + SKEWED_RECORDS);
-        for (int i = 0; i < CONSUMERS; i++) {
+        for (int i = 0; i < partitions; i++) {
             startConsumer(
                     () -> {},
                     Map.of("share.acquire.mode", "record_limit", "max.poll.records", "1"));
