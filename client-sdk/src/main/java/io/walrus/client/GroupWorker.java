@@ -77,7 +77,7 @@ public final class GroupWorker {
     private static final int REPLY_WAIT_MILLIS_MAX = 100;
 
     /** How long running handlers may delay the closing of a client, a node or Vert.x. */
-    static final int HANDLERS_MILLIS = 3_000;
+    private static final int HANDLERS_MILLIS = 3_000;
 
     /** The same if the application waits for them. This fits into Kubernetes' default of 30 s. */
     private static final int AWAITED_HANDLERS_MILLIS = 20_000;

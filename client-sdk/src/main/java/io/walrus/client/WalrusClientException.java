@@ -322,7 +322,7 @@ public class WalrusClientException extends RuntimeException {
                 && known.kind() == Kind.CANNOT_CONNECT;
     }
 
-    static boolean isClosed(Throwable failure) {
+    static boolean isClosed(@Nullable Throwable failure) {
         return failure instanceof WalrusClientException known && known.kind() == Kind.CLOSED;
     }
 

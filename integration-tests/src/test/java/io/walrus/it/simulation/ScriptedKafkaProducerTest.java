@@ -70,7 +70,8 @@ final class ScriptedKafkaProducerTest {
                     assertThat(
                                     producer.call(versions, 3, ApiVersionsResponseData.class)
                                             .finalizedFeatures())
-                            .hasSize(1);
+                            .extracting(ApiVersionsResponseData.FinalizedFeatureKey::name)
+                            .containsExactly("transaction.version", "share.version");
                 });
     }
 

@@ -67,7 +67,9 @@ final class ClientLimitsTest {
     @TempDir private static Path dir;
     private static NodeFixture node;
 
+    @SuppressWarnings("NullAway") // The node starts before JUnit creates an instance.
     private final ConsumerFixture jobs = new ConsumerFixture(node);
+
     private final BlockingClient walrus = jobs.client.blocking();
 
     @BeforeAll

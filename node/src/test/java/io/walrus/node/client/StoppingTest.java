@@ -157,7 +157,7 @@ final class StoppingTest {
         assertThat(walrus.offsets("written").end()).isOne();
     }
 
-    /** The handler outlasts the time that it would get if nobody waited for it. */
+    /** The handler outlasts the time that it would get if the application did not wait for it. */
     @ParameterizedTest
     @EnumSource(Transport.class)
     void vertxWaitsForAVerticleThatClosesItsWorker(Transport transport) {

@@ -52,7 +52,10 @@ final class TakeAnyTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final String topic = "jobs-" + TOPICS.incrementAndGet();
+
+    @SuppressWarnings("NullAway") // The nodes start before JUnit creates an instance.
     private final BlockingClient walrus = nodes.node(2).client().blocking();
+
     private final List<Verb> sent = new CopyOnWriteArrayList<>();
 
     @BeforeAll
@@ -147,7 +150,7 @@ final class TakeAnyTest {
     @Test
     void missingGroupAndSinglePartitionAreRefused() {
         try (RawClient wire = nodes.connect(1)) {
-            assertThat(wire.ask("TAKEANY " + topic + " nobody 1 100 1000 60000 0"))
+            assertThat(wire.ask("TAKEANY " + topic + " missing 1 100 1000 60000 0"))
                     .startsWith("ERR NO_GROUP ");
             assertThat(wire.ask("TAKEANY " + topic + "@1 workers 1 100 1000 0 0"))
                     .startsWith("ERR BAD_REQUEST TAKEANY must name a topic with several");

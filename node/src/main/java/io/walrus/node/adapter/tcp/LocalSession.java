@@ -97,16 +97,13 @@ final class LocalSession {
         }
     }
 
-    /** Carries out one command; the answer is called once, also for a refusal. */
-    void ask(Command command, Consumer<Reply> answer) {
-        ask(command, isLongPoll(command), answer);
-    }
-
     static boolean isLongPoll(Command command) {
         return command.verb() == Verb.WAIT || command.waitMillis() > 0;
     }
 
     /**
+     * Carries out one command; the answer is called once, also for a refusal.
+     *
      * @param isApart whether the command runs beside the others, instead of in their order
      */
     void ask(Command command, boolean isApart, Consumer<Reply> answer) {

@@ -53,7 +53,6 @@ public final class ClientRequests {
     ClientRequests(
             Router router, WaitHandlers waits, GroupHandlers groups, MetadataService metadata) {
         this.router = router;
-
         this.metadata = metadata;
         this.wholeTopics = new WholeTopics(router, waits, groups, metadata);
     }

@@ -52,7 +52,6 @@ final class WholeTopics {
 
     WholeTopics(Router router, WaitHandlers waits, GroupHandlers groups, MetadataService metadata) {
         this.router = router;
-
         this.waits = waits;
         this.groups = groups;
         this.metadata = metadata;

@@ -19,7 +19,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -37,8 +36,6 @@ public final class GroupCoordinator implements Coordinator {
 
     private static final long NEVER = Long.MIN_VALUE;
     private static final long CLOCK_CHECK_MILLIS = 1_000;
-    private static final Set<String> NO_FAULT_KNOWN =
-            Set.of(GroupCommand.GiveBack.UNHANDLED, Suspects.INTERRUPTED);
 
     private final GroupOfTopic group;
     private final StoredState store;
@@ -240,7 +237,7 @@ public final class GroupCoordinator implements Coordinator {
                                     Arrays.stream(given)
                                             .filter(place -> !state.reserved().contains(place))
                                             .toArray();
-                            markSuspects(state, receipts);
+                            weighReasons(state, receipts);
                             missed.skipReturned(state, free);
                             for (long place : free) {
                                 if (state.pending().contains(place) && state.isExhausted(place)) {
@@ -255,13 +252,17 @@ public final class GroupCoordinator implements Coordinator {
         return stored.thenApply(done -> late);
     }
 
-    /** The stored change shows only that several entries have failed together, but not why. */
-    private static void markSuspects(GroupState state, List<Receipt> receipts) {
-        receipts.stream()
-                .filter(receipt -> NO_FAULT_KNOWN.contains(receipt.why()))
-                .mapToLong(GroupCoordinator::placeOf)
-                .filter(state.pending()::contains)
-                .forEach(state.suspects()::mark);
+    /** The stored change shows only that several entries were given back together, but not why. */
+    private static void weighReasons(GroupState state, List<Receipt> receipts) {
+        for (Receipt receipt : receipts) {
+            long place = placeOf(receipt);
+            if (receipt.why().isEmpty()) {
+                state.suspects().clear(place);
+            } else if (receipt.why().equals(Suspects.INTERRUPTED)
+                    && state.pending().contains(place)) {
+                state.suspects().mark(place);
+            }
+        }
     }
 
     private static long[] unhandled(GroupState state, List<Receipt> receipts) {

@@ -80,7 +80,7 @@ final class GroupState {
         this.revived = Math.min(buried, revived);
         this.redriven = redriven;
         this.pending = pending;
-        this.suspects = new Suspects(pending, () -> settings().maxDeliveries());
+        this.suspects = new Suspects(pending, exempt, () -> settings().maxDeliveries());
     }
 
     void apply(GroupChange change) {

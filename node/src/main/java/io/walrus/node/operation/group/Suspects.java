@@ -12,9 +12,9 @@ import java.util.function.IntSupplier;
  * Keeps one bad entry from turning the entries around it into dead letters.
  *
  * <p>An entry is a suspect once a delivery has failed in a way that does not show whose fault it
- * was: its hold expired, or it was given back together with others. As suspects approach the
- * delivery limit, fewer of them may be in flight at a time: 64, then 8, and only one for the last
- * delivery. The others wait, while new entries are delivered as usual.
+ * was: its hold expired, or it failed together with others. As suspects approach the delivery
+ * limit, fewer of them may be in flight at a time: 64, then 8, and only one for the last delivery.
+ * The others wait, while new entries are delivered as usual.
  *
  * <p>Nothing here is stored. The next coordinator finds the suspects as it replays the changes, and
  * a waiting suspect merely has a later due time. Used under the state's lock.
@@ -44,6 +44,7 @@ public final class Suspects {
     private record InFlight(int inFlightMax, long untilMillis) {}
 
     private final PendingEntries pending;
+    private final Map<Long, Integer> exempt;
     private final IntSupplier deliveriesMax;
     private final Set<Long> marked = new HashSet<>();
     private final Map<Long, InFlight> inFlight = new HashMap<>();
@@ -56,8 +57,9 @@ public final class Suspects {
 
     private long seriesEndMillis = Long.MIN_VALUE;
 
-    Suspects(PendingEntries pending, IntSupplier deliveriesMax) {
+    Suspects(PendingEntries pending, Map<Long, Integer> exempt, IntSupplier deliveriesMax) {
         this.pending = pending;
+        this.exempt = exempt;
         this.deliveriesMax = deliveriesMax;
     }
 
@@ -68,25 +70,33 @@ public final class Suspects {
         }
     }
 
+    /** Clears an entry whose consumer has returned it without a failure. */
+    void clear(long place) {
+        marked.remove(place);
+    }
+
     /** Whether an entry that is due may only be delivered through {@link #admit}. */
     boolean isRestricted(long place) {
         return inFlightMaxFor(place) < Integer.MAX_VALUE;
     }
 
     /**
-     * Deliveries that reached no handler count here, because a publisher cannot know which entries
-     * its subscriber had started. With a limit of one, the first delivery was already the last.
+     * Deliveries that reached no handler count here from the second one on, because a publisher
+     * cannot know which entries its subscriber had started. With a limit of one, the first delivery
+     * was already the last.
      */
     private int inFlightMaxFor(long place) {
         int limit = deliveriesMax.getAsInt();
-        int left = Math.max(0, limit - pending.deliveries(place) - 1);
-        return limit > 1 && left < IN_FLIGHT_MAX.length && isSuspect(place)
-                ? IN_FLIGHT_MAX[left]
-                : Integer.MAX_VALUE;
+        if (limit <= 1 || !isSuspect(place)) {
+            return Integer.MAX_VALUE;
+        }
+        int used = pending.deliveries(place) - Math.min(1, exempt.getOrDefault(place, 0));
+        int left = Math.max(0, limit - used - 1);
+        return left < IN_FLIGHT_MAX.length ? IN_FLIGHT_MAX[left] : Integer.MAX_VALUE;
     }
 
     private boolean isSuspect(long place) {
-        return pending.isHeld(place) || marked.contains(place);
+        return pending.isHeld(place) || marked.contains(place) || exempt.getOrDefault(place, 0) > 1;
     }
 
     /** Counts a restricted entry as in flight, unless it has to wait. */

@@ -49,7 +49,6 @@ public final class KafkaGroupReports {
 
     /** Returns the topics that determine the rights on a group. Fails if they are not known. */
     CompletionStage<Set<String>> topicsOf(StoredOffsets stored, String group) {
-
         return topicFinder
                 .apply(stored, group)
                 .exceptionally(

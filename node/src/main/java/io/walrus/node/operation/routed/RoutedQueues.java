@@ -52,7 +52,6 @@ public final class RoutedQueues implements WorkQueues {
         this.router = router;
         this.metadata = metadata;
         this.routed = routed;
-
         this.waiters = waiters;
         this.watches = watches;
         this.scheduler = scheduler;

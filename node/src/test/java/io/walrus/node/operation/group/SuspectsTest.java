@@ -8,6 +8,7 @@ import io.walrus.protocol.Receipt;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -106,6 +107,16 @@ final class SuspectsTest {
     }
 
     @Test
+    void entriesThatWereGivenBackWithoutAReasonAreNotSuspects() {
+        group.set(2);
+        group.put(100, "job");
+
+        group.giveBack(group.take(100), 0);
+
+        assertThat(group.take(100)).hasSize(100);
+    }
+
+    @Test
     void entriesOfAGroupWithoutALimitAreNotSuspects() {
         group.set(0);
         group.put(100, "job");
@@ -137,7 +148,7 @@ final class SuspectsTest {
         var startMillis = new HashSet<Long>();
         for (int partition = 0; partition < 8; partition++) {
             var pending = new PendingEntries(false);
-            var suspects = new Suspects(pending, () -> 2);
+            var suspects = new Suspects(pending, Map.of(), () -> 2);
             pending.put(7, 0, 1, true);
             if (!suspects.admit(7, partition, 0, 1_000)) {
                 suspects.postpone(7);

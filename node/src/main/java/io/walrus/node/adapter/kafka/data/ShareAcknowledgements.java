@@ -156,6 +156,13 @@ final class ShareAcknowledgements {
         return byType;
     }
 
+    /** With a reason, records that are released together count as having failed together. */
+    private static List<Receipt> released(List<Receipt> receipts) {
+        return receipts.stream()
+                .map(receipt -> receipt.because("its consumer released it"))
+                .toList();
+    }
+
     private CompletionStage<ApiError> settle(
             ShareSession.PartitionId key, byte type, Holding some) {
         WorkQueues queues = services.dataPlane().queues();
@@ -168,7 +175,7 @@ final class ShareAcknowledgements {
                                             .thenApply(done -> List.of());
                             case REJECT -> queues.reject(queue, receipts);
                             case RENEW -> queues.extend(queue, receipts, settings.holdMillis());
-                            default -> queues.giveBack(queue, receipts, 0);
+                            default -> queues.giveBack(queue, released(receipts), 0);
                         };
         return inParts(some.records(), change)
                 .handle(

@@ -296,7 +296,6 @@ final class ShareFetch {
      * the others.
      */
     private CompletionStage<List<Buffer>> attempt(Source source, Portion portion) {
-
         int reserved =
                 session.reserve(
                         source.key(),
