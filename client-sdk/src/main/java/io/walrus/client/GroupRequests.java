@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.wire.TakeOrigin;
+import io.walrus.internal.wire.Takes;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
@@ -130,7 +131,7 @@ final class GroupRequests {
     private Future<List<TakenEntry>> takeFromNext(GroupCommand.Take take, int count) {
         int partition = (lastServed + 1) % count;
         lastServed = partition;
-        return takeFrom(directed(take, new Partition(topic, partition).name(), 0));
+        return takeFrom(directed(take, partition, 0));
     }
 
     private Future<List<TakenEntry>> awaitAny(GroupCommand.Take take, long deadlineNanos) {
@@ -138,9 +139,7 @@ final class GroupRequests {
         // Rounded up, so that an empty result never comes before the deadline.
         long millisLeft =
                 TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime() + 999_999);
-        var any =
-                new GroupCommand.TakeAny(
-                        directed(take, topic, (int) Math.max(0, millisLeft)), lastServed + 1);
+        var any = new GroupCommand.TakeAny(Takes.withWait(take, millisLeft), lastServed + 1);
         return sweepFallback.send(
                 () ->
                         send(any)
@@ -177,14 +176,9 @@ final class GroupRequests {
                         .anyMatch(code -> WalrusClientException.hasCode(failure, code));
     }
 
-    private static GroupCommand.Take directed(GroupCommand.Take take, String to, int waitMillis) {
-        return new GroupCommand.Take(
-                to,
-                take.group(),
-                take.maxEntries(),
-                take.maxBytes(),
-                take.holdMillis(),
-                waitMillis);
+    private GroupCommand.Take directed(GroupCommand.Take take, int partition, long waitMillis) {
+        return Takes.withWait(
+                Takes.withTopic(take, new Partition(topic, partition).name()), waitMillis);
     }
 
     /**
@@ -211,8 +205,7 @@ final class GroupRequests {
             long millisLeft = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
             // With many partitions, a longer wait keeps the polls below 1,000 a second.
             long sliceMillis = Math.min(millisLeft, Math.max(WAIT_SLICE_MILLIS, count));
-            int waitMillis = step < count ? 0 : (int) Math.max(0, sliceMillis);
-            takeFrom(directed(take, new Partition(topic, partition).name(), waitMillis))
+            takeFrom(directed(take, partition, step < count ? 0 : sliceMillis))
                     .onComplete(
                             answer -> {
                                 if (answer.failed() || !answer.result().isEmpty()) {
@@ -220,7 +213,7 @@ final class GroupRequests {
                                     taken.handle(answer);
                                 } else if (step < count) {
                                     ask(count, last, step + 1);
-                                } else if (waitMillis > 0) {
+                                } else if (step >= count && sliceMillis > 0) {
                                     start();
                                 } else {
                                     taken.complete(List.of());

@@ -680,18 +680,16 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Reply> send(Command command) {
-        if (command instanceof PinnedCommand pinned
-                && pinned.verb().group() == Verb.Group.WORK
-                && pinned.waitMillis() > 0) {
-            return transport.sendApart(pinned);
+        if (command.waitMillis() == 0 || command.verb().group() != Verb.Group.WORK) {
+            return transport.send(command);
         }
-        if ((command instanceof GroupCommand.TakeRecords || command instanceof GroupCommand.TakeAny)
-                && command.waitMillis() > 0) {
-            return transport.sendApart(Incarnation.ANY.pin((GroupCommand) command));
+        if (command instanceof GroupCommand.Take take) {
+            return transport.sendApart(take);
         }
-        return command instanceof GroupCommand.Take take && take.waitMillis() > 0
-                ? transport.sendApart(take)
-                : transport.send(command);
+        return transport.sendApart(
+                command instanceof GroupCommand take
+                        ? Incarnation.ANY.pin(take)
+                        : (PinnedCommand) command);
     }
 
     @Override

@@ -103,6 +103,17 @@ final class TransactionPoolTest implements CommandTransport {
     }
 
     @Test
+    void onlyAnIdBeyondTheLimitIsRefused() {
+        for (int id = 0; id < 10_000; id++) {
+            await(empty(new TransactionOptions().setTransactionalId("id " + id)));
+        }
+
+        assertThat(failureOf(empty(named))).hasMessageContaining("at most 10000 transactional ids");
+        await(empty(new TransactionOptions().setTransactionalId("id 0")));
+        await(empty(anonymous));
+    }
+
+    @Test
     void idKeepsItsTimeout() {
         await(empty(named));
         assertThat(failureOf(empty(new TransactionOptions(named.toJson()).setTimeoutMillis(5_000))))

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -74,7 +75,7 @@ final class ShareGroup implements AutoCloseable {
     private volatile boolean isStopping;
 
     // The lock of this object guards the following fields, which all consumers update.
-    private final BitSet acknowledged = new BitSet();
+    private final Map<Integer, BitSet> acknowledgedByPartition = new HashMap<>();
     private final List<Milestone> milestones = new ArrayList<>();
     private long acknowledgedCount;
     private @Nullable Exception failure;
@@ -235,11 +236,10 @@ final class ShareGroup implements AutoCloseable {
         }
         offsets.forEach(
                 (partition, all) -> {
-                    all.forEach(
-                            offset ->
-                                    acknowledged.set(
-                                            Math.toIntExact(
-                                                    offset * partitions + partition.partition())));
+                    BitSet acknowledged =
+                            acknowledgedByPartition.computeIfAbsent(
+                                    partition.partition(), first -> new BitSet());
+                    all.forEach(offset -> acknowledged.set(Math.toIntExact(offset)));
                     acknowledgedCount += all.size();
                 });
         completeMilestones();
@@ -286,19 +286,20 @@ final class ShareGroup implements AutoCloseable {
     }
 
     private synchronized boolean isComplete(long records) {
-        return failure == null
-                && deliveries.get() == records
-                && acknowledged.cardinality() == records;
+        return failure == null && deliveries.get() == records && gaplessCount() == records;
+    }
+
+    /** Counts the acknowledged offsets before the first gap in each partition. */
+    private synchronized long gaplessCount() {
+        return acknowledgedByPartition.values().stream()
+                .mapToLong(offsets -> offsets.nextClearBit(0))
+                .sum();
     }
 
     private synchronized IOException incomplete(long records) {
         return new IOException(
                 "expected %s to deliver and acknowledge %d records, got %d deliveries and %d acknowledged offsets"
-                        .formatted(
-                                brokers.kind.label(),
-                                records,
-                                deliveries.get(),
-                                acknowledged.cardinality()),
+                        .formatted(brokers.kind.label(), records, deliveries.get(), gaplessCount()),
                 failure);
     }
 

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.wire.TakeOrigin;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
@@ -14,6 +17,7 @@ import io.walrus.protocol.Receipt;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -61,6 +65,42 @@ final class TakeAnySimulationTest {
                         assertThat(worked).hasSize(partition + 1);
                     }
                 });
+    }
+
+    @Test
+    void coordinatorsStartBesideTheirPartitionsAndFollowThem() {
+        Script.run(
+                new Timeline(1, Seeds.trace()),
+                3,
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.NEWEST);
+                    Clients clients = script.clients;
+                    // The rotation alone would put each coordinator one node further.
+                    createGroup(clients, 4);
+                    assertThat(coordinatorsElsewhere(script)).isEmpty();
+
+                    for (int index = 0; index < 4; index++) {
+                        clients.await(append(clients, JOBS + "@" + index));
+                        clients.insist(new Command.Roll(partition(index)));
+                    }
+                    assertThat(coordinatorsElsewhere(script)).isNotEmpty();
+                    coordinatorsElsewhere(script)
+                            .forEach(state -> clients.insist(new Command.Roll(state)));
+                    assertThat(coordinatorsElsewhere(script)).isEmpty();
+                });
+    }
+
+    private static List<String> coordinatorsElsewhere(Script script) {
+        ClusterMetadata view = script.cluster.consensus.state();
+        var elsewhere = new ArrayList<String>();
+        for (TopicMetadata partition : view.partitionsOf(JOBS)) {
+            String state = new GroupTopic(partition.id(), GROUP).name();
+            if (view.topic(state).orElseThrow().lastSegment().leaderNode()
+                    != partition.lastSegment().leaderNode()) {
+                elsewhere.add(state);
+            }
+        }
+        return elsewhere;
     }
 
     @ParameterizedTest

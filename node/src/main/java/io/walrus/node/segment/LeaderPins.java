@@ -88,9 +88,14 @@ public final class LeaderPins {
         return isStopping || (pausedNanos != null && nowNanos - pausedNanos < PAUSE_NANOS_MAX);
     }
 
+    /** Pauses every partition for good, because the node stops. */
+    public void endDeliveries() {
+        isStopping = true;
+    }
+
     /** Ends all deliveries, and completes once no consumer holds a record, or at the timeout. */
     public CompletionStage<?> pauseAll(Scheduler scheduler, long millisMax) {
-        isStopping = true;
+        endDeliveries();
         return awaitIdle(
                 this::allPins,
                 scheduler,

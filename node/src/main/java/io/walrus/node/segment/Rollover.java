@@ -596,9 +596,11 @@ public final class Rollover implements MaintainedPart {
      * has room.
      */
     private OptionalInt atRollover(ClusterMetadata view, TopicMetadata topic, Set<Integer> live) {
-        return pins.isPinned(topic)
-                ? LeaderRotation.next(view, self.nodeId() - 1, live)
-                : LeaderRotation.atRollover(view, topic, live);
+        if (pins.isPinned(topic)) {
+            return LeaderRotation.next(view, self.nodeId() - 1, live);
+        }
+        OptionalInt preferred = QueueLeaders.preferred(view, topic.name(), live);
+        return preferred.isPresent() ? preferred : LeaderRotation.atRollover(view, topic, live);
     }
 
     /**

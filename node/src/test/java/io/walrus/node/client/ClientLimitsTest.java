@@ -3,12 +3,14 @@ package io.walrus.node.client;
 import static io.walrus.node.NodeFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.BlockingClient;
 import io.walrus.client.BlockingGroup;
 import io.walrus.client.ClientMetrics;
+import io.walrus.client.Codec;
 import io.walrus.client.GroupWorker;
 import io.walrus.client.GroupWorkerOptions;
 import io.walrus.client.TakeOptions;
@@ -19,6 +21,7 @@ import io.walrus.client.TopicTakerOptions;
 import io.walrus.client.TopicWriter;
 import io.walrus.client.TopicWriterOptions;
 import io.walrus.client.TransactionOptions;
+import io.walrus.client.TypedTable;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.node.NodeFixture;
@@ -33,6 +36,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -244,6 +248,33 @@ final class ClientLimitsTest {
         String key = "key " + number;
         return jobs.client.appendIfUnchanged(
                 jobs.topic, Buffer.buffer(key), 0, List.of(TopicRecord.of(key, "value")));
+    }
+
+    @Test
+    void tableStoresAllTheUpdatesThatMayBePending() {
+        walrus.register(jobs.topic);
+        Context context = jobs.vertx.getOrCreateContext();
+        var started = new CompletableFuture<List<Future<@Nullable String>>>();
+        context.runOnContext(
+                turn ->
+                        jobs.client
+                                .topic(jobs.topic, Codec.string(), Codec.string())
+                                .table()
+                                .onComplete(
+                                        table -> started.complete(updateKeys(table, 10_001)),
+                                        started::completeExceptionally));
+        List<Future<@Nullable String>> updates = started.join();
+
+        updates.subList(0, 10_000).forEach(update -> assertThat(await(update)).isEqualTo("value"));
+        assertThat(updates.get(10_000).cause()).hasMessageContaining("already pending");
+        assertThat(walrus.offsets(jobs.topic).end()).isEqualTo(10_000);
+    }
+
+    private static List<Future<@Nullable String>> updateKeys(
+            TypedTable<String, String> table, int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> table.update("key " + i, none -> "value"))
+                .toList();
     }
 
     @Test

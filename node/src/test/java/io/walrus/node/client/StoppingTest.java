@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.InstanceOfAssertFactories.THROWABLE;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import io.smallrye.mutiny.helpers.test.AssertSubscriber;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -44,7 +45,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -252,12 +252,12 @@ final class StoppingTest {
         BlockingClient walrus = node().client().blocking();
         fill(walrus);
         WalrusClient client = connect(Transport.TCP);
-        var subscriber = new Collecting<Delivery<Entry>>();
+        AssertSubscriber<Delivery<Entry>> subscriber = AssertSubscriber.create(Long.MAX_VALUE);
         client.deliveryPublisher("jobs", cursor("poller")).subscribe(subscriber);
-        Awaitility.await().until(() -> subscriber.items.size() == 3);
+        Awaitility.await().until(() -> subscriber.getItems().size() == 3);
 
-        subscriber.items.forEach(delivery -> await(delivery.confirm()));
-        subscriber.subscription.join().cancel();
+        subscriber.getItems().forEach(delivery -> await(delivery.confirm()));
+        subscriber.cancel();
         await(client.close());
 
         assertThat(walrus.cursorOffset("jobs", "poller")).isEqualTo(3);
@@ -344,8 +344,10 @@ final class StoppingTest {
         private final CompletableFuture<Runnable> acknowledgeStreamed = new CompletableFuture<>();
         private final CompletableFuture<TopicWriter> writer = new CompletableFuture<>();
         private final AtomicInteger read = new AtomicInteger();
-        private final Collecting<Delivery<TakenEntry>> taken = new Collecting<>();
-        private final Collecting<Delivery<Entry>> delivered = new Collecting<>();
+        private final AssertSubscriber<Delivery<TakenEntry>> taken =
+                AssertSubscriber.create(Long.MAX_VALUE);
+        private final AssertSubscriber<Delivery<Entry>> delivered =
+                AssertSubscriber.create(Long.MAX_VALUE);
 
         Application(Supplier<WalrusClient> clients) {
             this.clients = clients;
@@ -384,8 +386,8 @@ final class StoppingTest {
                     && Stream.of(
                                     jobs.size(),
                                     read.get(),
-                                    taken.items.size(),
-                                    delivered.items.size())
+                                    taken.getItems().size(),
+                                    delivered.getItems().size())
                             .allMatch(count -> count == 3);
         }
 
@@ -393,35 +395,13 @@ final class StoppingTest {
         void finishFirstEntries() {
             jobs.get(0).complete();
             acknowledgeStreamed.join().run();
-            taken.items.get(0).confirm();
-            delivered.items.get(0).confirm();
+            taken.getItems().get(0).confirm();
+            delivered.getItems().get(0).confirm();
             writer.join().write(Buffer.buffer("lingering"));
         }
 
         void finishSecondJob() {
             jobs.get(1).complete();
         }
-    }
-
-    private static final class Collecting<T> implements Flow.Subscriber<T> {
-        final List<T> items = new CopyOnWriteArrayList<>();
-        final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
-
-        @Override
-        public void onSubscribe(Flow.Subscription given) {
-            subscription.complete(given);
-            given.request(Long.MAX_VALUE);
-        }
-
-        @Override
-        public void onNext(T item) {
-            items.add(item);
-        }
-
-        @Override
-        public void onError(Throwable closed) {}
-
-        @Override
-        public void onComplete() {}
     }
 }

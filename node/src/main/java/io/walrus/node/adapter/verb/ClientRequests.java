@@ -51,10 +51,10 @@ public final class ClientRequests {
     private final WholeTopics wholeTopics;
 
     ClientRequests(
-            Router router, WaitHandlers waits, GroupHandlers groups, MetadataService metadata) {
+            Router router, WaitHandlers waits, WholeTopicTakes takes, MetadataService metadata) {
         this.router = router;
         this.metadata = metadata;
-        this.wholeTopics = new WholeTopics(router, waits, groups, metadata);
+        this.wholeTopics = new WholeTopics(router, waits, takes, metadata);
     }
 
     /** Returns the stored name of the partition that a valid name addresses, or begins with. */

@@ -1,12 +1,11 @@
 package io.walrus.node.adapter.verb;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.Takes;
 import io.walrus.metadata.CursorPosition;
-import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.group.Groups;
-import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.operation.plane.PeerCalls;
 import io.walrus.node.operation.routed.RoutedGroups;
 import io.walrus.node.operation.routed.RoutedQueues;
@@ -15,19 +14,13 @@ import io.walrus.node.routing.Call;
 import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.routing.RoutedRequest;
 import io.walrus.node.routing.Router;
-import io.walrus.node.segment.Refusals;
-import io.walrus.node.task.Requester;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /** Answers the verbs of work-queue groups. */
@@ -37,8 +30,7 @@ public final class GroupHandlers implements VerbTable.Feature {
     private final RoutedGroups routed;
     private final RoutedQueues queues;
     private final Router router;
-    private final DataPlane plane;
-    private final MetadataService metadata;
+
     private final LongSupplier clockNanos;
 
     public GroupHandlers(
@@ -46,15 +38,12 @@ public final class GroupHandlers implements VerbTable.Feature {
             RoutedGroups routed,
             RoutedQueues queues,
             Router router,
-            DataPlane plane,
-            MetadataService metadata,
             LongSupplier clockNanos) {
         this.groups = groups;
         this.routed = routed;
         this.queues = queues;
         this.router = router;
-        this.plane = plane;
-        this.metadata = metadata;
+
         this.clockNanos = clockNanos;
     }
 
@@ -64,7 +53,7 @@ public final class GroupHandlers implements VerbTable.Feature {
                 GroupCommand.Take.class,
                 (topic, it, call) -> take(topic, it, it, call),
                 GroupCommand.Take::maxBytes,
-                PeerCalls::limited);
+                Takes::withBytes);
         verbs.reads(
                 GroupCommand.OfRecords.class,
                 (topic, it, call) -> take(topic, it, it.take(), call),
@@ -75,7 +64,7 @@ public final class GroupHandlers implements VerbTable.Feature {
                 GroupHandlers::refuseSinglePartition,
                 it -> it.take().maxBytes(),
                 (it, bytes) ->
-                        new GroupCommand.TakeAny(PeerCalls.limited(it.take(), bytes), it.first()));
+                        new GroupCommand.TakeAny(Takes.withBytes(it.take(), bytes), it.first()));
         verbs.routed(GroupCommand.Acknowledge.class, this::settle);
         verbs.routed(GroupCommand.AcknowledgeInTransaction.class, this::settle);
         verbs.routed(GroupCommand.GiveBack.class, this::settle);
@@ -119,59 +108,6 @@ public final class GroupHandlers implements VerbTable.Feature {
                 ErrorCode.BAD_REQUEST,
                 "TAKEANY must name a topic with several partitions, got %s; use TAKER for a single partition"
                         .formatted(any.topic()));
-    }
-
-    /**
-     * Answers a TAKEANY. It starts again when the topic grows, since it would miss the entries of
-     * new partitions.
-     */
-    CompletionStage<List<Buffer>> takeAny(GroupCommand.TakeAny any, Requester requester) {
-        GroupCommand.Take take = any.take();
-        var partitions = new ArrayList<>(metadata.view().partitionsOf(take.topic()));
-        if (partitions.isEmpty()) {
-            return Refusals.failed(Reply.Err.unknownTopic(take.topic()));
-        }
-        if (take.waitMillis() > 0 && !queues.hasRoomToWaitIn(partitions.size())) {
-            return Refusals.failed(
-                    ErrorCode.BUSY,
-                    "this node has too many waiting workers for one in %d partitions; use TAKER in each of them"
-                            .formatted(partitions.size()));
-        }
-        Collections.rotate(partitions, -(any.first() % partitions.size()));
-        long startNanos = clockNanos.getAsLong();
-        BooleanSupplier hasGrown =
-                () ->
-                        metadata.view()
-                                .topic(take.topic())
-                                .filter(now -> now.partitions() > partitions.size())
-                                .isPresent();
-        var untilGrown =
-                Requester.of(
-                        () -> requester.isConnected() && !hasGrown.getAsBoolean(),
-                        requester::chargedUser,
-                        requester::awaitStore);
-        return new WholeTopicTake(plane, metadata, take, partitions, untilGrown)
-                .start()
-                .thenCompose(
-                        reply ->
-                                reply.isEmpty() && hasGrown.getAsBoolean()
-                                        ? takeAny(restOf(any, startNanos), requester)
-                                        : CompletableFuture.completedStage(reply));
-    }
-
-    private GroupCommand.TakeAny restOf(GroupCommand.TakeAny any, long startNanos) {
-        GroupCommand.Take take = any.take();
-        long waitedMillis = TimeUnit.NANOSECONDS.toMillis(clockNanos.getAsLong() - startNanos);
-        int millisLeft = (int) Math.max(0, take.waitMillis() - waitedMillis);
-        return new GroupCommand.TakeAny(
-                new GroupCommand.Take(
-                        take.topic(),
-                        take.group(),
-                        take.maxEntries(),
-                        take.maxBytes(),
-                        take.holdMillis(),
-                        millisLeft),
-                any.first());
     }
 
     private CompletionStage<List<Buffer>> attempt(GroupCommand take, RoutedRequest request) {

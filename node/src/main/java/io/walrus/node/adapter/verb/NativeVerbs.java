@@ -32,10 +32,10 @@ public final class NativeVerbs {
             MetadataService metadata,
             VerbTable table,
             WaitHandlers waits,
-            GroupHandlers groups) {
+            WholeTopicTakes takes) {
         this.router = router;
         this.table = table;
-        this.clients = new ClientRequests(router, waits, groups, metadata);
+        this.clients = new ClientRequests(router, waits, takes, metadata);
     }
 
     /**

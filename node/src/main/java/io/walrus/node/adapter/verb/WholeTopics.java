@@ -10,7 +10,6 @@ import io.walrus.node.routing.ReplyCodec;
 import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.routing.Router;
 import io.walrus.node.segment.Refusals;
-import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.ConcurrencyLimit;
 import io.walrus.node.task.Requester;
 import io.walrus.node.task.Stages;
@@ -45,15 +44,16 @@ final class WholeTopics {
     private final Router router;
 
     private final WaitHandlers waits;
-    private final GroupHandlers groups;
+    private final WholeTopicTakes takes;
     private final MetadataService metadata;
 
     private final PartitionTurns readTurns = new PartitionTurns();
 
-    WholeTopics(Router router, WaitHandlers waits, GroupHandlers groups, MetadataService metadata) {
+    WholeTopics(
+            Router router, WaitHandlers waits, WholeTopicTakes takes, MetadataService metadata) {
         this.router = router;
         this.waits = waits;
-        this.groups = groups;
+        this.takes = takes;
         this.metadata = metadata;
     }
 
@@ -70,7 +70,7 @@ final class WholeTopics {
                 || (command instanceof Command.Wait wait && wait.isAtSharedCursor())) {
             waits.awaitAny(partitions, router.request(command, requester, answer));
         } else if (command instanceof GroupCommand.TakeAny any) {
-            Answer.of(answer).completeWith(PeerCalls.TAKEN, groups.takeAny(any, requester));
+            Answer.of(answer).completeWith(PeerCalls.TAKEN, takes.answer(any, requester));
         } else if (WholeTopicGroups.covers(command)) {
             new WholeTopicGroups(router, metadata, requester.chargedUser()).answer(sent, answer);
         } else if (command instanceof Command.Roll
@@ -137,8 +137,8 @@ final class WholeTopics {
                         partitions,
                         partition ->
                                 router.call(
-                                        StoredTopic.of(partition),
-                                        callIn(partition, command, codec)));
+                                        new PeerCall<>(pinned(command, partition), codec),
+                                        () -> true));
     }
 
     private CompletableFuture<Reply> ask(
@@ -146,11 +146,6 @@ final class WholeTopics {
         var reply = new CompletableFuture<Reply>();
         router.ask(pinned(command, partition), false, requester, reply::complete);
         return reply;
-    }
-
-    private static <T> PeerCall<T> callIn(
-            TopicMetadata partition, Command.OnTopic command, ReplyCodec<T> codec) {
-        return new PeerCall<>(CommandParser.withTopic(command, partition.name()), codec);
     }
 
     static Command.OnTopic pinned(Command.OnTopic command, TopicMetadata partition) {

@@ -32,6 +32,7 @@ import io.walrus.node.adapter.verb.TopicHandlers;
 import io.walrus.node.adapter.verb.TransactionHandlers;
 import io.walrus.node.adapter.verb.VerbTable;
 import io.walrus.node.adapter.verb.WaitHandlers;
+import io.walrus.node.adapter.verb.WholeTopicTakes;
 import io.walrus.node.observe.health.ObservedParts;
 import io.walrus.node.operation.append.AppendRouter;
 import io.walrus.node.operation.append.PartitionTransactions;
@@ -406,9 +407,7 @@ public final class DataPlaneWiring {
         var registration =
                 new StoreRegistration(self.nodeId(), metadata, store.remote(), scheduler);
 
-        var groupHandlers =
-                new GroupHandlers(
-                        groups, routedGroups, queues, router, dataPlane, metadata, clockNanos);
+        var groupHandlers = new GroupHandlers(groups, routedGroups, queues, router, clockNanos);
         var table = new VerbTable(router.routes());
         table.fill(
                 waits,
@@ -439,7 +438,13 @@ public final class DataPlaneWiring {
                         new BackupPauses(
                                 self, metadata, peers, cleaner::pause, transactions::pauseCommits),
                         restores));
-        this.verbs = new NativeVerbs(router, metadata, table, waits, groupHandlers);
+        this.verbs =
+                new NativeVerbs(
+                        router,
+                        metadata,
+                        table,
+                        waits,
+                        new WholeTopicTakes(dataPlane, queues, metadata, clockNanos));
 
         var replicaMonitor =
                 new ReplicaMonitor(self, metadata, replication, rollover, liveNodes, clockNanos);

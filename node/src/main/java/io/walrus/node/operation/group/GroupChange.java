@@ -15,6 +15,9 @@ import java.util.Arrays;
  */
 record GroupChange(Kind kind, long dueMillis, long[] places, int[] keys, long[] notBeforeMillis) {
 
+    /** As the count of {@code EXEMPT}, it marks {@link Suspects}. Earlier releases add nothing. */
+    static final long SUSPECTED = 0;
+
     private static final int[] NO_KEYS = {};
     private static final long[] NO_DELAYS = {};
 

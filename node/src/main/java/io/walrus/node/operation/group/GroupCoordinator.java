@@ -232,12 +232,14 @@ public final class GroupCoordinator implements Coordinator {
                             claim[0] = state.newClaim();
                             long[] given = held(state, notReturned(state, receipts), late);
                             store.change(Kind.EXEMPT, 1, unhandled(state, receipts));
+                            long[] suspected = state.suspects().among(given, receipts);
                             CompletionStage<Void> change = store.change(Kind.GIVE_BACK, due, given);
+                            store.change(Kind.EXEMPT, GroupChange.SUSPECTED, suspected);
                             long[] free =
                                     Arrays.stream(given)
                                             .filter(place -> !state.reserved().contains(place))
                                             .toArray();
-                            weighReasons(state, receipts);
+
                             missed.skipReturned(state, free);
                             for (long place : free) {
                                 if (state.pending().contains(place) && state.isExhausted(place)) {
@@ -250,19 +252,6 @@ public final class GroupCoordinator implements Coordinator {
         receipts.forEach(receipt -> exhausted.replace(placeOf(receipt), receipt.why()));
         letters.bury(List.copyOf(exhausted.keySet()), claim[0], exhausted);
         return stored.thenApply(done -> late);
-    }
-
-    /** The stored change shows only that several entries were given back together, but not why. */
-    private static void weighReasons(GroupState state, List<Receipt> receipts) {
-        for (Receipt receipt : receipts) {
-            long place = placeOf(receipt);
-            if (receipt.why().isEmpty()) {
-                state.suspects().clear(place);
-            } else if (receipt.why().equals(Suspects.INTERRUPTED)
-                    && state.pending().contains(place)) {
-                state.suspects().mark(place);
-            }
-        }
     }
 
     private static long[] unhandled(GroupState state, List<Receipt> receipts) {
@@ -298,7 +287,7 @@ public final class GroupCoordinator implements Coordinator {
         return held.stream().mapToLong(place -> place).toArray();
     }
 
-    private static long placeOf(Receipt receipt) {
+    static long placeOf(Receipt receipt) {
         return PackedPlace.of(receipt.segment(), receipt.offset());
     }
 

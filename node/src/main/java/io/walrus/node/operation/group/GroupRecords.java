@@ -48,7 +48,8 @@ import java.util.List;
  *   <li>6, dead letters redriven up to this place: It is still read, but no longer written.
  *   <li>7, entries skipped up to this place: The time field holds the number of missed entries.
  *       With a count of 0, it records the group's requested starting place instead.
- *   <li>8, deliveries that do not count: The time field holds the number of deliveries.
+ *   <li>8, deliveries that do not count: The time field holds the number of deliveries. With 0
+ *       there, the entries are {@link Suspects} until they are done or given back again.
  *   <li>9, moved: The group continues at this place, and drops its pending entries.
  *   <li>10, reserved: The time field holds the number of the transaction. Until 11 or 12 follows,
  *       the entry stays pending and is never due.
@@ -200,6 +201,7 @@ final class GroupRecords {
         }
         state.exempt()
                 .forEach((place, count) -> records.add(of(GroupChange.Kind.EXEMPT, count, place)));
+        addAll(records, GroupChange.Kind.EXEMPT, GroupChange.SUSPECTED, state.suspects().marked());
         state.letters().batches().forEach(batch -> records.add(of(batch)));
         // Earlier releases ignore these two changes for entries that are not pending.
         addAll(records, GroupChange.Kind.BURY, 0, state.buriedEntries().dead());

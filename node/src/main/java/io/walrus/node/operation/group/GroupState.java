@@ -4,7 +4,6 @@ import io.walrus.node.task.Limit;
 import io.walrus.node.task.Limits.Usages;
 import io.walrus.protocol.GroupCommand;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -98,9 +97,6 @@ final class GroupState {
                 apply(change.kind(), change.dueMillis(), change.places()[i], change.key(i));
             }
         }
-        if (change.kind() == GroupChange.Kind.GIVE_BACK && change.places().length > 1) {
-            Arrays.stream(change.places()).filter(pending::contains).forEach(suspects::mark);
-        }
     }
 
     private void delay(long place, int key, long notBeforeMillis) {
@@ -143,6 +139,7 @@ final class GroupState {
             case GIVE_BACK -> {
                 if (pending.contains(place)) {
                     pending.put(place, dueMillis, pending.deliveries(place), false);
+                    suspects.clear(place);
                     suspects.onReturned(place);
                 }
             }
@@ -170,7 +167,9 @@ final class GroupState {
                 missed += dueMillis;
             }
             case EXEMPT -> {
-                if (exempt.size() < EXEMPT_MAX) {
+                if (dueMillis == GroupChange.SUSPECTED) {
+                    suspects.mark(place);
+                } else if (exempt.size() < EXEMPT_MAX) {
                     exempt.merge(place, (int) dueMillis, Integer::sum);
                 }
             }

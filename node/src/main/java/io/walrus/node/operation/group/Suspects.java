@@ -1,9 +1,12 @@
 package io.walrus.node.operation.group;
 
+import io.walrus.protocol.Receipt;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntSupplier;
@@ -16,8 +19,8 @@ import java.util.function.IntSupplier;
  * limit, fewer of them may be in flight at a time: 64, then 8, and only one for the last delivery.
  * The others wait, while new entries are delivered as usual.
  *
- * <p>Nothing here is stored. The next coordinator finds the suspects as it replays the changes, and
- * a waiting suspect merely has a later due time. Used under the state's lock.
+ * <p>Only the marks are stored. A waiting suspect merely has a later due time. Used under the
+ * state's lock.
  */
 public final class Suspects {
 
@@ -65,12 +68,38 @@ public final class Suspects {
 
     /** Makes a pending entry a suspect until it is done. */
     void mark(long place) {
-        if (deliveriesMax.getAsInt() > 1 && marked.size() < COUNT_MAX) {
+        if (deliveriesMax.getAsInt() > 1 && marked.size() < COUNT_MAX && pending.contains(place)) {
             marked.add(place);
         }
     }
 
-    /** Clears an entry whose consumer has returned it without a failure. */
+    /** Returns the entries that are suspects once they have been given back with these receipts. */
+    long[] among(long[] returned, List<Receipt> receipts) {
+        if (deliveriesMax.getAsInt() <= 1) {
+            return new long[0];
+        }
+        var reasons = new HashMap<Long, String>();
+        receipts.forEach(receipt -> reasons.put(GroupCoordinator.placeOf(receipt), receipt.why()));
+        return Arrays.stream(returned)
+                .filter(
+                        place ->
+                                isAmbiguous(
+                                        place, reasons.getOrDefault(place, ""), returned.length))
+                .toArray();
+    }
+
+    /** An entry that is given back without a reason has not failed. */
+    private boolean isAmbiguous(long place, String reason, int together) {
+        return !reason.isEmpty()
+                && (together > 1 || reason.equals(INTERRUPTED) || marked.contains(place));
+    }
+
+    /** Returns the marked entries, in order. */
+    long[] marked() {
+        return marked.stream().mapToLong(Long::longValue).sorted().toArray();
+    }
+
+    /** Clears an entry that is given back. A further change may mark it again. */
     void clear(long place) {
         marked.remove(place);
     }

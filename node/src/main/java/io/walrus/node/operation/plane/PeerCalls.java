@@ -4,6 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.OffsetRange;
 import io.walrus.internal.OffsetsChange;
+import io.walrus.internal.wire.Takes;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
 import io.walrus.node.operation.group.GroupSettings;
@@ -213,18 +214,8 @@ public final class PeerCalls {
                 TAKEN);
     }
 
-    public static GroupCommand.Take limited(GroupCommand.Take take, int bytes) {
-        return new GroupCommand.Take(
-                take.topic(),
-                take.group(),
-                take.maxEntries(),
-                bytes,
-                take.holdMillis(),
-                take.waitMillis());
-    }
-
     public static GroupCommand.OfRecords limited(GroupCommand.OfRecords records, int bytes) {
-        GroupCommand.Take take = limited(records.take(), bytes);
+        GroupCommand.Take take = Takes.withBytes(records.take(), bytes);
         return records instanceof GroupCommand.TakeBatches batches
                 ? new GroupCommand.TakeBatches(take, batches.codecs(), batches.enoughEntries())
                 : new GroupCommand.TakeRecords(take);

@@ -86,6 +86,13 @@ public interface WorkQueues {
     CompletionStage<List<Receipt>> giveBack(
             WorkQueue queue, List<Receipt> receipts, int delayMillis);
 
+    /** Likewise, with one reason for all. They then count as having failed together. */
+    default CompletionStage<List<Receipt>> giveBack(
+            WorkQueue queue, List<Receipt> receipts, String reason, int delayMillis) {
+        return giveBack(
+                queue, receipts.stream().map(one -> one.because(reason)).toList(), delayMillis);
+    }
+
     /** Like {@link #giveBack}, but the entries become dead letters. */
     CompletionStage<List<Receipt>> reject(WorkQueue queue, List<Receipt> receipts);
 

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 final class QueuesWait implements WorkQueues.Wait {
 
     /** How long an attempt that waits for a failover or for memory delays the others. */
-    static final int PATIENCE_MILLIS = 1_000;
+    private static final int PATIENCE_MILLIS = 1_000;
 
     private final RoutedQueues queues;
     private final Scheduler scheduler;

@@ -202,10 +202,7 @@ public final class RoutedQueues implements WorkQueues {
 
     @Override
     public CompletionStage<List<Receipt>> reject(WorkQueue queue, List<Receipt> receipts) {
-        return giveBack(
-                queue,
-                receipts.stream().map(receipt -> receipt.because(Rejections.REASON)).toList(),
-                0);
+        return giveBack(queue, receipts, Rejections.REASON, 0);
     }
 
     @Override

@@ -17,6 +17,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.WithinShare;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.segment.NextLeader;
+import io.walrus.node.segment.QueueLeaders;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
@@ -193,8 +194,9 @@ public final class TopicChanges {
                 .thenCompose(outcome -> registered(topic, outcome));
     }
 
-    private MetadataCommand creation(String topic, int leader) {
+    private MetadataCommand creation(String topic, int nextInRotation) {
         ClusterMetadata view = metadata.view();
+        int leader = QueueLeaders.preferred(view, topic, liveNodes.get()).orElse(nextInRotation);
         Placement placement =
                 ReplicaPlacement.first(
                         view, view.inheritedReplicas(topic), leader, liveNodes.get());

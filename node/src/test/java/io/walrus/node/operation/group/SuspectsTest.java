@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Only the entry that makes its consumers fail becomes a dead letter. */
 final class SuspectsTest {
@@ -106,12 +107,15 @@ final class SuspectsTest {
         assertThat(group.take(100)).hasSize(100);
     }
 
-    @Test
-    void entriesThatWereGivenBackWithoutAReasonAreNotSuspects() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void entriesThatWereGivenBackWithoutAReasonAreNotSuspects(boolean failsOver) {
         group.set(2);
         group.put(100, "job");
-
         group.giveBack(group.take(100), 0);
+        if (failsOver) {
+            group.failOver(1);
+        }
 
         assertThat(group.take(100)).hasSize(100);
     }
@@ -191,6 +195,9 @@ final class SuspectsTest {
         }
         group.giveBack(held.stream().map(one -> one.because(Suspects.INTERRUPTED)).toList(), 0);
         if (failure == Failure.CLOSE_BEFORE_A_FAILOVER) {
+            // The second one finds only the snapshot of the first.
+            group.failOver(1);
+            group.report("taken");
             group.failOver(1);
         }
     }

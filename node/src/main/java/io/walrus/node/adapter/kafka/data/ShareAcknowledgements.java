@@ -35,6 +35,8 @@ final class ShareAcknowledgements {
     /** Keeps a request to another node well below the smallest limit of a frame. */
     private static final int RECEIPTS_MAX = 1_000;
 
+    private static final String RELEASED = "its consumer released it";
+
     /** The offsets {@code [first, last]}, with one type for all of them or one for each. */
     record Range(long first, long last, List<Byte> types) {
         byte typeAt(long offset) {
@@ -156,13 +158,6 @@ final class ShareAcknowledgements {
         return byType;
     }
 
-    /** With a reason, records that are released together count as having failed together. */
-    private static List<Receipt> released(List<Receipt> receipts) {
-        return receipts.stream()
-                .map(receipt -> receipt.because("its consumer released it"))
-                .toList();
-    }
-
     private CompletionStage<ApiError> settle(
             ShareSession.PartitionId key, byte type, Holding some) {
         WorkQueues queues = services.dataPlane().queues();
@@ -175,7 +170,7 @@ final class ShareAcknowledgements {
                                             .thenApply(done -> List.of());
                             case REJECT -> queues.reject(queue, receipts);
                             case RENEW -> queues.extend(queue, receipts, settings.holdMillis());
-                            default -> queues.giveBack(queue, released(receipts), 0);
+                            default -> queues.giveBack(queue, receipts, RELEASED, 0);
                         };
         return inParts(some.records(), change)
                 .handle(

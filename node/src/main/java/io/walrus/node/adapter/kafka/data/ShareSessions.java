@@ -315,7 +315,7 @@ final class ShareSessions {
 
     /** Ends all sessions because the node stops, which is not the fault of their records. */
     CompletionStage<?> closeAll() {
-        var unused = services.plane().leaderPins().pauseAll(services.scheduler(), 0);
+        services.plane().leaderPins().endDeliveries();
         return Stages.each(
                 List.copyOf(sessions.entrySet()),
                 one -> close(one.getKey(), one.getValue(), GiveBack.UNHANDLED));
@@ -335,12 +335,7 @@ final class ShareSessions {
     private CompletionStage<List<Receipt>> giveBack(ShareSession.Holding left, String reason) {
         WorkQueues queues = services.dataPlane().queues();
         return ShareAcknowledgements.inParts(
-                left.records(),
-                receipts ->
-                        queues.giveBack(
-                                left.queue(),
-                                receipts.stream().map(one -> one.because(reason)).toList(),
-                                0));
+                left.records(), receipts -> queues.giveBack(left.queue(), receipts, reason, 0));
     }
 
     private boolean closeAbandoned() {
