@@ -10,12 +10,14 @@ import io.walrus.wal.sim.SimulatedDisk;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -180,6 +182,68 @@ final class WrittenOnceTest {
 
             assertThat(log.textsAfter(log.disk.crash(calls)))
                     .startsWith(log.acked.toArray(String[]::new));
+        }
+    }
+
+    @Test
+    void frameThatIsTooLargeForTheJournalSyncsNoOtherTopic() {
+        var log = new Log(EACH).inLargeFile();
+        log.wal.append("light", Setups.bytes("first"));
+        log.wal.sync();
+        var light = log.wal.appendAsync("light", Setups.buffer("second"));
+        var synced = new HashSet<Path>();
+        log.disk.onCall(
+                (call, path) -> {
+                    if (call == DiskCall.FORCE && isStream(path)) {
+                        synced.add(path);
+                    }
+                });
+
+        assertThat(log.commit(List.of(log.submit(LARGE)))).isTrue();
+
+        assertThat(light).isCompletedWithValue(1L);
+        assertThat(synced).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"12, 64000, 0", "2, 64000, 0", "1, 64000, 1", "12, 16000, 1"})
+    void groupSkipsTheJournalIfEachFileAndAllTogetherAreWorthTheirSyncs(
+            int topics, int bytes, int journalWrites) {
+        var log = new Log(EACH);
+        List<Path> writes = log.recordWrites("journal");
+        for (int topic = 0; topic < topics; topic++) {
+            var unused = log.wal.appendAsync("t" + topic, Setups.buffer("x".repeat(bytes)));
+        }
+        log.tasks.advance(Duration.ZERO);
+
+        assertThat(writes).hasSize(journalWrites);
+        try (Wal reopened = SimulatedWal.open(EACH, log.disk.crash(1), new ManualTasks(), 2)) {
+            assertThat(reopened.topics())
+                    .hasSize(topics)
+                    .extracting(reopened::endOffset)
+                    .containsOnly(1L);
+        }
+    }
+
+    @Test
+    void powerCutAtAnyStepOfAMixedGroupKeepsWhatWasAcknowledged() {
+        boolean isAcked = false;
+        for (int calls = 0; !isAcked; calls++) {
+            var log = new Log(EACH);
+            log.append("journaled");
+            var heavy = log.wal.appendAsync("heavy", Setups.buffer(LARGE)).toCompletableFuture();
+            List<CompletableFuture<String>> light = List.of(log.submit("light"));
+            log.disk.cutPowerAfter(calls);
+            isAcked = log.commit(light);
+
+            assertThat(heavy.isCompletedExceptionally()).isEqualTo(!isAcked);
+            try (Wal reopened =
+                    SimulatedWal.open(EACH, log.disk.crash(calls), new ManualTasks(), 2)) {
+                assertThat(reopened.recovery().damages()).isEmpty();
+                assertThat(Setups.textsFrom(reopened, "t", 0))
+                        .startsWith(log.acked.toArray(String[]::new));
+                assertThat(!isAcked || reopened.endOffset("heavy") == 1).isTrue();
+            }
         }
     }
 

@@ -8,8 +8,6 @@ import io.walrus.node.security.ConfiguredListeners;
 import io.walrus.node.security.access.NewToken;
 import io.walrus.node.task.logging.LoggingBackend;
 import java.io.IOException;
-import java.lang.management.CompilationMXBean;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,8 +25,8 @@ import org.apache.commons.io.FileUtils;
  *
  * <p>It sends requests to a scratch node in this process, which has a Kafka port and a second
  * replica if the real node does. It shares only code with the real one: it has its own event loops,
- * directory and cluster, and loopback ports that need a random token. It ends when the compiler is
- * done, when clients keep the real node busy, or at a time limit. A failure only ends it.
+ * directory and cluster, and loopback ports that need a random token. It ends after a few rounds,
+ * when clients keep the real node busy, or at a time limit. A failure only ends it.
  */
 final class WarmUp {
     static final String DIRECTORY = "warm-up.tmp";
@@ -40,11 +38,18 @@ final class WarmUp {
     private static final long FREE_BYTES_MIN = 1L << 30;
     private static final long HEAP_BYTES_MIN = 200L << 20;
 
-    /** The JVM optimizes a method after about 15,000 calls. */
-    private static final int ROUNDS_MIN = 20_000 / WarmUpRequests.REPEATS;
+    /**
+     * The first scratch node syncs like the real one, so each of its appends costs a request to the
+     * disk.
+     */
+    private static final int SYNCED_ROUNDS = 1;
 
-    private static final int FIRST_ROUNDS = 2;
-    private static final int QUIET_COMPILER_PERCENT = 10;
+    /**
+     * Further rounds cost much processor time, and only lower the p99 of the first requests a
+     * little.
+     */
+    private static final int UNSYNCED_ROUNDS = 4;
+
     private static final long STOP_SECONDS_MAX = 3;
 
     /** Clients that have waited for the node get the processors first. */
@@ -112,28 +117,31 @@ final class WarmUp {
             return 0;
         }
         // The JVM discards compiled code when a node stops for the first time, so one stops early.
-        int rounds = onScratchNode(FIRST_ROUNDS);
-        rounds += awaitTurn() ? onScratchNode(Integer.MAX_VALUE) : 0;
+        int rounds = onScratchNode(SYNCED_ROUNDS, real.fsync());
+        rounds += awaitTurn() ? onScratchNode(UNSYNCED_ROUNDS, "none") : 0;
 
         return rounds;
     }
 
-    private int onScratchNode(int roundsMax) throws IOException {
+    private int onScratchNode(int roundsMax, String fsync) throws IOException {
         NewToken token = ScratchNodes.newToken();
         Vertx vertx = newVertx.get();
         try {
             int size = hasPeers.getAsBoolean() && hasHeapFor(2) ? 2 : 1;
             LocalCluster scratch =
                     ScratchNodes.cluster(
-                            vertx, Files.createDirectory(dir), size, token, this::matchRealNode);
+                            vertx,
+                            Files.createDirectory(dir),
+                            size,
+                            token,
+                            draft -> configure(draft, fsync));
             // An operator would take their warnings for those of the real cluster.
             LoggingBackend.mute(
                     ScratchNodes.mentions(
                             scratch.nodes().stream().map(WalrusNode::options).toList()));
             try {
                 WalrusNode first = scratch.start().await().nodes().get(0);
-                return untilCompiled(
-                        new WarmUpRequests(first, token.token(), this::awaitTurn), roundsMax);
+                return send(new WarmUpRequests(first, token.token(), this::awaitTurn), roundsMax);
             } finally {
                 scratch.stop().await();
             }
@@ -167,35 +175,20 @@ final class WarmUp {
                 && Files.getFileStore(real.directory()).getUsableSpace() >= FREE_BYTES_MIN;
     }
 
-    private void matchRealNode(NodeOptions.Draft draft) {
+    private void configure(NodeOptions.Draft draft, String fsync) {
         draft.kafkaPort = ConfiguredListeners.serveKafka(real) ? 0 : NodeOptions.NO_PORT;
-        draft.fsync = real.fsync();
+        draft.fsync = fsync;
         draft.storage = real.storage();
         draft.reads = real.reads();
     }
 
-    private int untilCompiled(WarmUpRequests requests, int roundsMax) throws IOException {
+    private int send(WarmUpRequests requests, int roundsMax) throws IOException {
         int rounds = 0;
-        boolean isCompiling = true;
-        while (rounds < roundsMax
-                && isWanted(realEntries.getAsLong())
-                && (isCompiling || rounds < ROUNDS_MIN)) {
-            long compiledBefore = compilerMillis();
-            long began = System.nanoTime();
+        while (rounds < roundsMax && isWanted(realEntries.getAsLong())) {
             requests.round(WarmUpRequests.REPEATS);
             rounds++;
-            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
-            isCompiling =
-                    100 * (compilerMillis() - compiledBefore) > QUIET_COMPILER_PERCENT * millis;
         }
         return rounds;
-    }
-
-    private static long compilerMillis() {
-        CompilationMXBean compiler = ManagementFactory.getCompilationMXBean();
-        return compiler != null && compiler.isCompilationTimeMonitoringSupported()
-                ? compiler.getTotalCompilationTime()
-                : 0;
     }
 
     private void deleteDirectory() throws IOException {

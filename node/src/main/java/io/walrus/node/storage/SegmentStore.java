@@ -17,6 +17,7 @@ import io.walrus.node.storage.engine.DiskWatch;
 import io.walrus.node.storage.engine.GradualSync;
 import io.walrus.node.storage.engine.HeldStreams;
 import io.walrus.node.storage.engine.ObservedEngine;
+import io.walrus.node.storage.engine.Saturation;
 import io.walrus.node.storage.engine.SegmentLog;
 import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.storage.engine.SyncTimes;
@@ -94,6 +95,7 @@ public final class SegmentStore {
     private final ClusterClock clock;
     private final DiskWatch disk;
     private final SyncTimes syncTimes;
+    private final Saturation saturation;
     private final SickNodes sickNodes = new SickNodes();
     private final ProducerMemory producerMemory = new ProducerMemory();
     private final RemoteStore remote = new RemoteStore();
@@ -131,6 +133,7 @@ public final class SegmentStore {
         this.clock = new ClusterClock(scheduler);
         this.disk = new DiskWatch(scheduler, bytes -> wal.probe(bytes));
         this.syncTimes = new SyncTimes(scheduler::nanoTime, () -> wal.probeSync());
+        this.saturation = new Saturation(scheduler);
         this.gate = gate.observed(observer);
         this.lease = gate;
         this.whenFull = whenFull;
@@ -172,7 +175,7 @@ public final class SegmentStore {
                         ? new GradualSync(() -> wal.sync(), workers)::written
                         : bytes -> {};
         Optional<SyncTimes> awaited = syncsEachAppend() ? Optional.of(syncTimes) : Optional.empty();
-        this.events = new ObservedEngine(observer, disk, awaited, written);
+        this.events = new ObservedEngine(observer, disk, awaited, saturation, written);
         this.wal =
                 engine.apply(
                         WalOptions.in(options.dir())
@@ -442,6 +445,10 @@ public final class SegmentStore {
 
     public SyncTimes syncTimes() {
         return syncTimes;
+    }
+
+    public Saturation saturation() {
+        return saturation;
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.walrus.node.task;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -15,6 +16,7 @@ public final class AppendLoad {
 
     private final Scheduler scheduler;
     private final LongSupplier appendedBytes;
+    private final BooleanSupplier isDiskSaturated;
     private long windowStartNanos;
     private long windowStartBytes;
     private double previousRate;
@@ -22,7 +24,9 @@ public final class AppendLoad {
     /**
      * @param appendedBytes the total so far
      */
-    public AppendLoad(Scheduler scheduler, LongSupplier appendedBytes) {
+    public AppendLoad(
+            Scheduler scheduler, LongSupplier appendedBytes, BooleanSupplier isDiskSaturated) {
+        this.isDiskSaturated = isDiskSaturated;
         this.scheduler = scheduler;
         this.appendedBytes = appendedBytes;
         this.windowStartNanos = scheduler.nanoTime();
@@ -32,6 +36,10 @@ public final class AppendLoad {
     /** Returns whether nothing was appended for about half a second. */
     public boolean isIdle() {
         return bytesPerSecond() == 0;
+    }
+
+    boolean saturatesDisk() {
+        return isDiskSaturated.getAsBoolean();
     }
 
     Scheduler scheduler() {

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * Limits background work to a rate that follows the node's appends. The work competes with them for
  * the processors and the disk, so it runs no faster than it needs to in order to stay well ahead.
- * Thread-safe.
+ * While they saturate the disk, it runs as slowly as it may, unless it frees space. Thread-safe.
  */
 public final class Pace {
 
@@ -54,7 +54,8 @@ public final class Pace {
 
     /** Returns the multiple of the nominal rate that applies unless the node is idle. */
     public double busyFactor() {
-        double wanted = LEAD * load.bytesPerSecond() / throttle.bytesPerSecond();
+        boolean givesWay = kind.speedupMax < UNLIMITED && load.saturatesDisk();
+        double wanted = givesWay ? 0 : LEAD * load.bytesPerSecond() / throttle.bytesPerSecond();
         return Math.max(1 / kind.slowdownMax, Math.min(kind.speedupMax, wanted));
     }
 }

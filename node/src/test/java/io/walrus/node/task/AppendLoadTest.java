@@ -2,6 +2,7 @@ package io.walrus.node.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -13,7 +14,8 @@ final class AppendLoadTest {
 
     private final ManualScheduler scheduler = new ManualScheduler();
     private final AtomicLong appended = new AtomicLong();
-    private final AppendLoad load = new AppendLoad(scheduler, appended::get);
+    private final AtomicBoolean isSaturated = new AtomicBoolean();
+    private final AppendLoad load = new AppendLoad(scheduler, appended::get, isSaturated::get);
 
     @ParameterizedTest
     @CsvSource({
@@ -49,6 +51,21 @@ final class AppendLoadTest {
             scheduler.advance(1);
         }
         assertThat(pause).isCompleted();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "COMPRESSION, 0.125",
+        "COMPACTION, 0.125",
+        "SCRUB, 1",
+        "TRANSFER, 4",
+        "DELETION, 4"
+    })
+    void onlyWorkThatFreesTheDiskKeepsUpWithAppendsThatSaturateIt(Pace.Kind kind, double factor) {
+        appendForASecond(16_000_000);
+        isSaturated.set(true);
+
+        assertThat(new Pace(kind, THROTTLE_BYTES_PER_SECOND, load).busyFactor()).isEqualTo(factor);
     }
 
     @Test

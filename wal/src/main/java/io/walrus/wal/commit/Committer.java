@@ -16,18 +16,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 
 /**
  * The group commit thread of {@code each()}: takes everything that waits, writes it to the journal,
  * syncs once, and acknowledges it. The next group collects during the sync. A stream that has many
- * bytes in a group skips the journal and is synced in its own files. An appender that is alone does
- * this on its own thread; see {@link LoneCommits}.
+ * bytes in a group skips the journal and is synced in its own files ({@link InPlaceStreams}). An
+ * appender that is alone does this on its own thread; see {@link LoneCommits}.
  *
  * <p>Frames of one stream become visible in the order of their submission, after the sync and
  * before the acknowledgement.
@@ -38,9 +35,6 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
 
     /** A log that only commits small groups never allocates the large buffer. */
     private static final int FIRST_BUFFER_BYTES = 16 << 10;
-
-    /** Writing this much of one stream a second time costs more than syncing its own file. */
-    private static final int IN_PLACE_BYTES_MIN = 512 << 10;
 
     private final CommitQueue queue = new CommitQueue();
     private final LoneCommits lone = new LoneCommits(queue, this::commitOrFail);
@@ -113,6 +107,7 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
     public void run() {
         while (true) {
             delay.await();
+
             if (!turn()) {
                 if (closing) {
                     return;
@@ -185,16 +180,25 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
     private void makeDurable(PendingCommit oldest) throws IOException {
         List<PendingCommit> writes = closeWrites(oldest);
         syncer.syncCatalog();
-        // First, because a journaled frame may follow its topic's frames in a shared log.
-        Predicate<Stream> isSynced = syncInPlace(writes);
+        Map<Stream, Long> inPlace = InPlaceStreams.among(writes, syncer.isSyncingManyStreams());
+
+        // A journaled frame may follow its topic's frames in a shared log.
+        boolean isBefore = !inPlace.isEmpty() && syncer.hasSharedLog(inPlace.keySet());
+        if (isBefore) {
+            syncer.syncForCommit(inPlace, List.of());
+        }
         boolean journaled = false;
         for (PendingCommit at : writes) {
-            if (at.file == null || !isSynced.test(at.stream)) {
+            if (at.file == null || !inPlace.containsKey(at.stream)) {
                 add(at);
                 journaled = true;
             }
         }
-        if (journaled) {
+        if (!inPlace.isEmpty() && !isBefore) {
+            syncer.syncForCommit(
+                    inPlace,
+                    journaled ? List.of(() -> syncer.timed(writeAndForceJournal)) : List.of());
+        } else if (journaled) {
             syncer.timed(writeAndForceJournal);
         }
     }
@@ -211,39 +215,6 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
             }
         }
         return writes;
-    }
-
-    /** Syncs the streams whose frames should skip the journal, and returns which those are. */
-    private Predicate<Stream> syncInPlace(List<PendingCommit> writes) throws IOException {
-        long bytes = 0;
-        for (PendingCommit at : writes) {
-            if (at.file != null) {
-                if (!JournalRecord.holds(at.frameBytes)) {
-                    syncer.forCommit(syncer::syncAll);
-                    return stream -> true;
-                }
-                bytes += at.frameBytes;
-            }
-        }
-        if (bytes < IN_PLACE_BYTES_MIN || syncer.isSyncingManyStreams()) {
-            return stream -> false;
-        }
-        Set<Stream> heavy = heavyStreams(writes);
-        if (!heavy.isEmpty()) {
-            syncer.forCommit(() -> syncer.syncBusyStreams(heavy));
-        }
-        return heavy::contains;
-    }
-
-    private static Set<Stream> heavyStreams(List<PendingCommit> writes) {
-        Map<Stream, long[]> bytes = new LinkedHashMap<>();
-        for (PendingCommit at : writes) {
-            if (at.file != null) {
-                bytes.computeIfAbsent(at.stream, stream -> new long[1])[0] += at.frameBytes;
-            }
-        }
-        bytes.values().removeIf(sum -> sum[0] < IN_PLACE_BYTES_MIN);
-        return bytes.keySet();
     }
 
     private void add(PendingCommit pending) throws IOException {

@@ -40,6 +40,15 @@ final class ParallelSync implements Closeable {
      * @throws IOException the first failure, when everything that was begun has ended
      */
     void all(List<Syncer.Force> works) throws IOException {
+        all(works, Math.max(THREADS, works.size() / TASKS_PER_THREAD));
+    }
+
+    /** Likewise, with a thread for each task if there are enough, because appends are waiting. */
+    void allAtOnce(List<Syncer.Force> works) throws IOException {
+        all(works, works.size() - 1);
+    }
+
+    private void all(List<Syncer.Force> works, int helpers) throws IOException {
         var taken = new AtomicInteger();
         var failure = new AtomicReference<Throwable>();
         Runnable lane =
@@ -51,7 +60,7 @@ final class ParallelSync implements Closeable {
                     }
                 };
         List<CompletableFuture<Void>> others = new ArrayList<>();
-        int lanes = Math.max(THREADS, Math.min(THREADS_MAX, works.size() / TASKS_PER_THREAD));
+        int lanes = Math.min(THREADS_MAX, helpers);
         for (int n = 0; n < lanes; n++) {
             others.add(CompletableFuture.runAsync(lane, poolOf(n)));
         }

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -47,9 +48,6 @@ public final class Syncer {
     private final LongAdder syncNanos = new LongAdder();
     private volatile Throwable failure;
     private volatile boolean isSyncingManyStreams;
-
-    /** Whether a group commit waits for the running sync. The monitor guards it. */
-    private boolean isForCommit;
 
     /** The catalogue and the cursors. */
     public interface LogRecords {
@@ -88,16 +86,6 @@ public final class Syncer {
     /** Syncs everything written before this call. */
     public synchronized void syncAll() throws IOException {
         finalIfFailed(this::syncEverything);
-    }
-
-    /** Runs a sync for which appends are waiting, so that even a few files are synced at once. */
-    synchronized void forCommit(Force sync) throws IOException {
-        isForCommit = true;
-        try {
-            sync.run();
-        } finally {
-            isForCommit = false;
-        }
     }
 
     private void syncEverything() throws IOException {
@@ -142,16 +130,25 @@ public final class Syncer {
 
     /** Syncs everything written to some streams before this call. */
     public synchronized void syncStreams(Collection<Stream> streams) throws IOException {
-        finalIfFailed(() -> syncFilesOf(streams));
+        finalIfFailed(() -> syncInParallel(prepareFilesOf(streams)));
     }
 
-    /** Like {@link #syncStreams}, but repeated calls do not lengthen the queue of dirty files. */
-    synchronized void syncBusyStreams(Set<Stream> streams) throws IOException {
+    /**
+     * Like {@link #syncStreams}, but appends are waiting, so all files are synced at once. Repeated
+     * calls do not lengthen the queue of dirty files.
+     *
+     * @param groupBytes the streams, with their bytes in the group
+     * @param beside other syncs, which run at the same time
+     */
+    synchronized void syncForCommit(Map<Stream, Long> groupBytes, List<Force> beside)
+            throws IOException {
+        Set<Stream> streams = groupBytes.keySet();
         dirty.forget(streams);
-        syncStreams(streams);
+        finalIfFailed(() -> syncAtOnce(prepareFilesOf(streams), beside));
         for (Stream stream : streams) {
             StreamFile last = stream.chain().last();
             if (last != null && !stream.isRemoved()) {
+                last.committedInPlace(groupBytes.getOrDefault(stream, 0L));
                 // Checkpoints find idle write buffers through the queue.
                 dirty.putBack(new DirtyFiles.Dirty(stream, last));
             }
@@ -163,12 +160,17 @@ public final class Syncer {
         return isSyncingManyStreams;
     }
 
-    private void syncFilesOf(Collection<Stream> streams) throws IOException {
+    boolean hasSharedLog(Set<Stream> streams) {
+        return !Collections.disjoint(streams, records.sharedLogs());
+    }
+
+    /** Syncs what must be durable before the dirty files of these streams, and returns those. */
+    private List<DirtyFiles.Dirty> prepareFilesOf(Collection<Stream> streams) throws IOException {
         syncCatalog();
         if (streams.stream().anyMatch(stream -> stream.chain().hasSharedFrames())) {
             syncSharedLogs();
         }
-        syncInParallel(dirtyFilesOf(streams));
+        return dirtyFilesOf(streams);
     }
 
     private void syncSharedLogs() throws IOException {
@@ -231,25 +233,42 @@ public final class Syncer {
         syncParents(upTo, new HashSet<>());
         Collection<List<DirtyFiles.Dirty>> streams = byStream(upTo);
         isSyncingManyStreams = streams.size() >= FORCED_TOGETHER_FROM;
-        if (streams.size() < (isForCommit ? 2 : FORCED_TOGETHER_FROM)) {
+        if (streams.size() < FORCED_TOGETHER_FROM) {
             for (List<DirtyFiles.Dirty> files : streams) {
                 syncFiles(files);
             }
         } else if (disk.forcesTogether()) {
-            syncTogether(streams);
+            syncTogether(streams, List.of());
         } else {
-            forcers.all(streams.stream().map(files -> (Force) () -> syncFiles(files)).toList());
+            forcers.all(worksFor(streams, List.of()));
         }
         isSyncingManyStreams = false;
+    }
+
+    private void syncAtOnce(List<DirtyFiles.Dirty> upTo, List<Force> beside) throws IOException {
+        syncParents(upTo, new HashSet<>());
+        Collection<List<DirtyFiles.Dirty>> streams = byStream(upTo);
+        if (disk.forcesTogether() && streams.size() > 1) {
+            syncTogether(streams, beside);
+        } else {
+            forcers.allAtOnce(worksFor(streams, beside));
+        }
+    }
+
+    private List<Force> worksFor(Collection<List<DirtyFiles.Dirty>> streams, List<Force> beside) {
+        var works = new ArrayList<>(beside);
+        streams.forEach(files -> works.add(() -> syncFiles(files)));
+        return works;
     }
 
     /** A file whose bytes are written and whose name is durable. */
     private record Written(DirtyFiles.Dirty file, int bytes) {}
 
     /** All files at once, but for those of a stream that has several: only its last one. */
-    private void syncTogether(Collection<List<DirtyFiles.Dirty>> streams) throws IOException {
+    private void syncTogether(Collection<List<DirtyFiles.Dirty>> streams, List<Force> beside)
+            throws IOException {
         Queue<Written> written = new ConcurrentLinkedQueue<>();
-        List<Force> works = new ArrayList<>();
+        List<Force> works = new ArrayList<>(beside);
         for (List<DirtyFiles.Dirty> files : streams) {
             int last = files.size() - 1;
             works.add(

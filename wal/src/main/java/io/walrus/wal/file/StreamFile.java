@@ -24,6 +24,11 @@ public final class StreamFile implements Closeable {
     /** A sync writes such a piece whole, however little of it has changed. */
     static final int SMALL_FILL_BYTES = 16 << 10;
 
+    /** In a file that commits sync, a fill is at most this fraction of a commit. */
+    private static final int STEPS_PER_COMMIT = 8;
+
+    private static final int STEP_BYTES_MIN = 8 << 10;
+
     /** A stream is slow if its last fill has lasted so long. */
     private static final long SLOW_MILLIS = 4;
 
@@ -75,6 +80,9 @@ public final class StreamFile implements Closeable {
     private volatile int aheadBytes;
 
     private volatile int aheadStepBytes = SMALL_FILL_BYTES;
+
+    /** Limits every fill, so that the syncs of commits write few zeros. */
+    private volatile int stepBytesMax = LARGE_FILL_BYTES;
 
     /** Whether the writer's last two fills were close together. */
     private boolean isBusy;
@@ -237,7 +245,16 @@ public final class StreamFile implements Closeable {
                 : nextMultipleOf(SMALL_FILL_BYTES);
     }
 
-    private long nextMultipleOf(long step) {
+    /**
+     * Reports that a commit has synced about this many bytes in this file, and not in the journal.
+     */
+    public void committedInPlace(long groupBytes) {
+        long step = Long.highestOneBit(groupBytes / STEPS_PER_COMMIT);
+        stepBytesMax = (int) Math.max(STEP_BYTES_MIN, Math.min(LARGE_FILL_BYTES, step));
+    }
+
+    private long nextMultipleOf(int wantedStep) {
+        long step = Math.min(wantedStep, stepBytesMax);
         return (filledBytes / step + 1) * step;
     }
 

@@ -290,7 +290,7 @@ public final class DataPlaneWiring {
                         balance);
         store.packed().featureLevel(() -> metadata.view().featureLevel());
         store.chargeTo(memory);
-        var load = new AppendLoad(scheduler, store::appendedBytes);
+        var load = new AppendLoad(scheduler, store::appendedBytes, store.saturation()::isSaturated);
         var packer =
                 new SegmentPacker(
                         self, metadata, store, memory.budget(NodeMemory.Use.BACKGROUND), load);

@@ -71,7 +71,8 @@ public final class DeletionQueue implements Deletions {
         this.load =
                 new AppendLoad(
                         scheduler,
-                        () -> store.appendedBytes() + createdSegments.get() * STREAM_BYTES_MIN);
+                        () -> store.appendedBytes() + createdSegments.get() * STREAM_BYTES_MIN,
+                        store.saturation()::isSaturated);
         this.pace = new Pace(Pace.Kind.DELETION, BYTES_PER_SECOND, load);
     }
 

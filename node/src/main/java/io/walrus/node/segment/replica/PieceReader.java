@@ -9,6 +9,7 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.engine.Saturation;
 import io.walrus.node.storage.format.Payloads;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.StoredBlock;
@@ -44,9 +45,12 @@ final class PieceReader {
     record Pace(Optional<Throttle> throttle, Runnable progressed) {
         static final Pace FULL = new Pace(Optional.empty(), () -> {});
 
-        private CompletionStage<Void> after(long bytes) {
+        private CompletionStage<Void> after(long bytes, Saturation disk) {
             progressed.run();
-            return throttle.map(limit -> limit.after(bytes))
+            return throttle.map(
+                            limit ->
+                                    limit.after(bytes)
+                                            .runAfterBoth(disk.afterCopying(bytes), () -> {}))
                     .orElseGet(() -> CompletableFuture.completedStage(null));
         }
     }
@@ -135,7 +139,7 @@ final class PieceReader {
         return blocks;
     }
 
-    private static CompletionStage<Void> read(
+    private CompletionStage<Void> read(
             long first,
             List<Integer> nodes,
             Request request,
@@ -147,7 +151,10 @@ final class PieceReader {
                             Piece piece = found.result();
                             long bytes = piece.parts().stream().mapToLong(Buffer::length).sum();
                             return sink.apply(piece)
-                                    .thenCompose(next -> pace.after(bytes).thenApply(over -> next))
+                                    .thenCompose(
+                                            next ->
+                                                    pace.after(bytes, store.saturation())
+                                                            .thenApply(over -> next))
                                     .thenCompose(
                                             next ->
                                                     next >= piece.total()

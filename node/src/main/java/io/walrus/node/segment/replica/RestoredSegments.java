@@ -62,6 +62,21 @@ public final class RestoredSegments {
             long total,
             long offset,
             List<Buffer> items) {
+        long bytes = items.stream().mapToLong(Buffer::length).sum();
+        return store(segment, compresses, total, offset, items)
+                .thenCompose(
+                        count ->
+                                segments.saturation()
+                                        .afterCopying(bytes)
+                                        .thenApply(paused -> count));
+    }
+
+    private CompletionStage<Long> store(
+            StoredSegment segment,
+            boolean compresses,
+            long total,
+            long offset,
+            List<Buffer> items) {
         List<Buffer> entries = items.stream().filter(item -> !LoadBoundary.is(item)).toList();
         ReplicaStore store = segments.replicas();
         if (store.isSealed(segment)) {

@@ -263,7 +263,7 @@ public final class PackedSegments {
                 featureLevel.getAsInt() >= FeatureLevel.SAFEGUARDS ? codec.inFormat2(true) : codec;
         var writer =
                 new PackedWriter(
-                        new PackedWriter.LogSink(this, wal, segment),
+                        new PackedWriter.LogSink(this, segment),
                         segment,
                         count,
                         written,
@@ -383,15 +383,23 @@ public final class PackedSegments {
                                 "expected block %d of %s, got block %d"
                                         .formatted(blockCount(segment), segment, fromBlock));
                     }
-                    for (int i = 0; i < checked.size() - 1; i++) {
-                        var unused = wal.appendAsync(packedStreamOf(segment), checked.get(i));
-                    }
-                    if (!checked.isEmpty()) {
-                        wal.append(packedStreamOf(segment), checked.get(checked.size() - 1));
-                    }
+                    appendTogether(segment, checked);
                     return blockCount(segment);
                 },
                 workers);
+    }
+
+    /**
+     * Appends blocks, and waits for the last. If an earlier one fails later, so does the whole log.
+     */
+    void appendTogether(StoredSegment segment, List<ByteBuffer> blocks) {
+        String stream = packedStreamOf(segment);
+        for (int i = 0; i < blocks.size() - 1; i++) {
+            var unused = wal.appendAsync(stream, blocks.get(i));
+        }
+        if (!blocks.isEmpty()) {
+            wal.append(stream, blocks.get(blocks.size() - 1));
+        }
     }
 
     /** Only format 1 has to be decompressed to compare its checksums. */

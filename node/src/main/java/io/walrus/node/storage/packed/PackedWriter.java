@@ -5,14 +5,13 @@ import static io.walrus.internal.BatchCodec.GROWTH_MAX;
 import io.walrus.internal.BatchCodec;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.engine.SegmentStateException;
-import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.TimeSlice;
-import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
@@ -46,31 +45,33 @@ public final class PackedWriter {
 
     /** The segment's packed stream on this node. */
     static final class LogSink implements Sink {
-        /** The sink waits for the log after this many bytes, which bounds what is in flight. */
-        private static final int UNCONFIRMED_BYTES_MAX = 1 << 20;
+        /**
+         * The sink collects this many bytes, so that they reach the log together and skip its
+         * journal.
+         */
+        private static final int BURST_BYTES = 512 << 10;
 
         private final PackedSegments store;
-        private final Wal wal;
-        private final StoredSegment segment;
-        private final String stream;
-        private long unconfirmedBytes;
 
-        LogSink(PackedSegments store, Wal wal, StoredSegment segment) {
+        private final StoredSegment segment;
+
+        private final List<ByteBuffer> collected = new ArrayList<>();
+        private long collectedBytes;
+
+        LogSink(PackedSegments store, StoredSegment segment) {
             this.store = store;
-            this.wal = wal;
+
             this.segment = segment;
-            this.stream = SegmentStreams.packedStreamOf(segment);
         }
 
         @Override
         public void write(StoredBlock block) {
-            unconfirmedBytes += block.bytes().length;
-            if (unconfirmedBytes < UNCONFIRMED_BYTES_MAX && block.kind() != StoredBlock.INDEX) {
-                // If this fails later, so does the whole log, and with it the seal.
-                var unused = wal.appendAsync(stream, ByteBuffer.wrap(block.bytes()));
-            } else {
-                wal.append(stream, ByteBuffer.wrap(block.bytes()));
-                unconfirmedBytes = 0;
+            collected.add(ByteBuffer.wrap(block.bytes()));
+            collectedBytes += block.bytes().length;
+            if (collectedBytes >= BURST_BYTES || block.kind() == StoredBlock.INDEX) {
+                store.appendTogether(segment, collected);
+                collected.clear();
+                collectedBytes = 0;
             }
         }
 

@@ -37,7 +37,7 @@ final class SegmentPackerTest {
     private final FakeMetadata metadata = new FakeMetadata();
     private final ManualScheduler scheduler = new ManualScheduler();
     private long appendedBytes;
-    private final AppendLoad load = new AppendLoad(scheduler, () -> appendedBytes);
+    private final AppendLoad load = new AppendLoad(scheduler, () -> appendedBytes, () -> false);
 
     @BeforeEach
     void foundCluster() {

@@ -165,7 +165,7 @@ final class TieredNodes implements AutoCloseable {
                         store,
                         () -> live,
                         this::checkpoint,
-                        new AppendLoad(timers, () -> appendedBytes),
+                        new AppendLoad(timers, () -> appendedBytes, () -> false),
                         id == 1 ? memory : new MemoryBudget(memory.limitBytes()),
                         timers);
         parts.add(node);
