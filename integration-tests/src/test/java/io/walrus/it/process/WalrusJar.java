@@ -57,6 +57,7 @@ public final class WalrusJar {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.add("-Xmx256m");
         command.add(compilerOption());
+        command.add("-XX:ActiveProcessorCount=" + Runtime.getRuntime().availableProcessors());
         command.addAll(options);
         return command;
     }

@@ -13,6 +13,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.lease.LeaseTable;
 import io.walrus.metadata.lease.LeaseTerms;
 import io.walrus.metadata.lease.Takeovers;
+import io.walrus.metadata.raft.membership.SimulatedVoters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -29,9 +30,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stands in for Raft's elections and replication. A leader commits a proposal while it can reach a
- * majority of the members; what it could not commit, the next leader may still commit. Proposals
- * are applied by the real {@link ClusterMetadata}, and the leader decides about leases with the
- * real {@link Takeovers}.
+ * majority of the voters; what it could not commit, the next leader may still commit. Proposals are
+ * applied by the real {@link ClusterMetadata}, and the leader decides about leases with the real
+ * {@link Takeovers}.
  */
 final class Consensus {
 
@@ -50,6 +51,7 @@ final class Consensus {
 
     private final List<Proposal> uncommitted = new ArrayList<>();
     private final SortedMap<Integer, Member> running = new TreeMap<>();
+    private final SimulatedVoters voters = new SimulatedVoters();
     private Consumer<MetadataCommand> whenApplied = command -> {};
     private Consumer<MetadataCommand> whenLevelRises = command -> {};
     private @Nullable Term term;
@@ -139,6 +141,8 @@ final class Consensus {
         Term now = term;
         if (now != null && hasMajority(now.leader())) {
             electionMillis = time.millis() + time.between(500, 800);
+            int leader = now.leader().process.id;
+            voters.review(state(), leader, id -> follows(id, leader), time.millis());
             now.leader()
                     .process
                     .run(() -> now.takeovers().tick(state(), now.leader().process.nanoTime()));
@@ -198,10 +202,19 @@ final class Consensus {
                             ? 1
                             : 0;
         }
-        return votes(candidate) && votes > state().nodes().size() / 2;
+        return votes(candidate) && votes > voters.in(state()).size() / 2;
+    }
+
+    private boolean follows(int id, int leader) {
+        Member member = running.get(id);
+        return member != null && isUpToDate(member) && network.connects(leader, id);
     }
 
     private boolean votes(Member member) {
+        return voters.in(state()).contains(member.process.id) && isUpToDate(member);
+    }
+
+    private boolean isUpToDate(Member member) {
         NodeMetadata registered = state().nodes().get(member.process.id);
         return member.process.isRunning()
                 && !member.isLogStuck()
@@ -289,7 +302,7 @@ final class Consensus {
                 .filter(member -> votes(member) && network.connects(id, member.process.id))
                 .mapToLong(member -> network.raftDelayNanos(id, member.process.id))
                 .sorted()
-                .skip(state().nodes().size() / 2)
+                .skip(voters.in(state()).size() / 2)
                 .findFirst()
                 .orElse(0);
     }

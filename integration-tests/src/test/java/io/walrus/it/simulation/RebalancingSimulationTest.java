@@ -95,6 +95,39 @@ final class RebalancingSimulationTest {
                 });
     }
 
+    @Test
+    void sealedSegmentIsReadFromTheZoneOfTheReader() {
+        run(
+                6,
+                Setup.Rebalancing.OFF,
+                3,
+                clients -> {
+                    Cluster cluster = clients.cluster;
+                    cluster.consensus.useFeatureLevel(FeatureLevel.NEWEST);
+                    grow(cluster, 6);
+                    write(clients, 1, 12);
+                    // Node 4 is the only other one in the zone of node 1.
+                    List.of(2, 3, 5, 6).forEach(other -> cluster.network.cut(1, other, true));
+
+                    List<SegmentMetadata> elsewhere =
+                            segments(cluster.consensus.state())
+                                    .filter(
+                                            one ->
+                                                    one.count().orElse(0) > 0
+                                                            && !one.replicas().contains(1))
+                                    .toList();
+                    assertThat(elsewhere).hasSizeGreaterThan(2);
+                    for (SegmentMetadata segment : elsewhere) {
+                        Future<Reply> read =
+                                clients.connect(cluster.machine(1))
+                                        .send(new Command.Read("topic-0", segment.number(), 0, 1));
+                        assertThat(time.runUntil(read::isComplete, 50)).isTrue();
+                        assertThat(read.result()).isNotInstanceOf(Reply.Err.class);
+                    }
+                    cluster.network.heal();
+                });
+    }
+
     private static boolean isMoving(Node node) {
         return node.plane().observed().rebalancer().report().pendingBytes() > 0
                 && !node.plane().observed().replication().copying().isEmpty();

@@ -28,6 +28,9 @@ record Setup(
 
     static final int REPLICAS = 3;
 
+    /** Replaces the number of nodes that a seed draws, and spreads them over three zones. */
+    private static final int FORCED_NODES = Integer.getInteger("walrus.nodes", 0);
+
     /**
      * How the nodes compress and compact.
      *
@@ -132,7 +135,7 @@ record Setup(
         Risk risk = time.chance(0.7) ? Risk.ONE_BAD_DISK : Risk.MEMBERSHIP;
         boolean isUnsynced = !(fsync instanceof FsyncPolicy.Each) && time.chance(0.5);
         return new Setup(
-                time.oneOf(List.of(3, 3, 3, 4, 5, 5)),
+                FORCED_NODES > 0 ? FORCED_NODES : time.oneOf(List.of(3, 3, 3, 4, 5, 5)),
                 fsync,
                 time.oneOf(List.of(Backend.MAPPED, Backend.FILE_CHANNEL)),
                 time.oneOf(List.of(10, 25, 60, 1_000)),
@@ -143,7 +146,7 @@ record Setup(
                                 Rebalancing.DEFAULT,
                                 Rebalancing.DEFAULT,
                                 Rebalancing.REQUESTED)),
-                time.oneOf(List.of(0, 0, 0, 0, 2, 3)),
+                FORCED_NODES > 0 ? 3 : time.oneOf(List.of(0, 0, 0, 0, 2, 3)),
                 Rewriting.choose(time, features));
     }
 

@@ -83,8 +83,7 @@ final class NodePort {
     }
 
     /**
-     * Listens with an event loop for every two processors. With more, entries wait for a processor
-     * on their way from one connection to another.
+     * Listens on {@link MachineSize#eventLoops} event loops.
      *
      * @param deploy deploys one verticle that listens on the port
      */
@@ -97,7 +96,7 @@ final class NodePort {
                         port.secure(changed)
                                 .onFailure(failure -> keepsCertificate(options.label(), failure)));
         Future<Void> listening = release(vertx);
-        for (int i = 0; i < Math.max(1, Runtime.getRuntime().availableProcessors() / 2); i++) {
+        for (int left = MachineSize.ofThisJvm().eventLoops(); left > 0; left--) {
             listening = listening.compose(before -> deploy.apply(port).mapEmpty());
         }
         return listening.recover(

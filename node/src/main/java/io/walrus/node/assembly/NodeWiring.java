@@ -244,6 +244,7 @@ public final class NodeWiring {
     }
 
     private Future<Void> openStorage() {
+        MachineSize machine = MachineSize.ofThisJvm();
         store =
                 new SegmentStore(
                         new StorageOptions(
@@ -251,9 +252,9 @@ public final class NodeWiring {
                                 OptionRules.parseFsync(options.fsync()),
                                 options.segmentEntriesMax(),
                                 options.segmentBytesMax(),
-                                options.storageWorkers(),
+                                machine.storageWorkers(options),
                                 OptionRules.parseStorage(options.storage()),
-                                PackOptions.at(options.compressionRate())),
+                                PackOptions.at(machine.compressionRate(options))),
                         leasedWrites,
                         segment -> console.timed(plane.rollOver(segment)),
                         console.storageObserver(),
@@ -271,7 +272,7 @@ public final class NodeWiring {
                 new StorageVerticle(
                         store,
                         "walrus-storage-" + options.nodeId() + "-" + System.identityHashCode(this),
-                        options.storageWorkers(),
+                        machine.storageWorkers(options),
                         FileBudget.of(options.connectionsMax()).logFiles());
         return parts.deploy(
                         outOfMemory.watched(verticle),
@@ -454,6 +455,7 @@ public final class NodeWiring {
                 new PeerOptions(
                         peerToken(),
                         PEER_CONNECTIONS_PER_LOOP,
+                        MachineSize.ofThisJvm().replicaConnections(),
                         (int) options.rpcTimeoutMillis(),
                         PEER_CONNECT_MILLIS,
                         options.frameBytesMax(),

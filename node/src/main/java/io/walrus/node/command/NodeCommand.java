@@ -8,6 +8,7 @@ import io.walrus.metadata.raft.NodeRemovedException;
 import io.walrus.metadata.raft.SecondClusterException;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
+import io.walrus.node.assembly.MachineSize;
 import io.walrus.node.options.NodeOption;
 import io.walrus.node.options.OptionValues;
 import io.walrus.node.task.logging.LoggingBackend;
@@ -137,6 +138,9 @@ class NodeCommand implements Callable<Integer> {
     private int run() throws IOException {
         Duration warmUpMax = settings.warmUpMax();
         Duration pollMax = settings.pollMax();
+        if (settings.eventLoops() > 0) {
+            System.setProperty(MachineSize.EVENT_LOOPS, Integer.toString(settings.eventLoops()));
+        }
         long startedNanos = System.nanoTime();
         // Both load many classes, so they run side by side, unless epoll needs the data directory.
         var mayLoadEpoll = new CompletableFuture<Boolean>();

@@ -3,6 +3,7 @@ package io.walrus.node.command;
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
+import io.walrus.node.assembly.MachineSize;
 import io.walrus.node.options.OptionValues;
 import io.walrus.node.options.OptionVariables;
 import io.walrus.node.options.OptionsText;
@@ -32,7 +33,12 @@ final class NodeSettings {
 
     /** The variables that the commands read besides those of the node options. */
     private static final List<String> OTHER_VARIABLES =
-            List.of("WALRUS_CONFIG", "WALRUS_LOG_FILE", "WALRUS_WARM_UP", "WALRUS_BUSY_POLL");
+            List.of(
+                    "WALRUS_CONFIG",
+                    "WALRUS_LOG_FILE",
+                    "WALRUS_WARM_UP",
+                    "WALRUS_BUSY_POLL",
+                    "WALRUS_EVENT_LOOPS");
 
     @Option(
             names = "--config",
@@ -66,6 +72,13 @@ final class NodeSettings {
                             + ").")
     private @Nullable String busyPoll;
 
+    @Option(
+            names = "--event-loops",
+            paramLabel = "N",
+            description =
+                    "Number of event loops for each port (default: three for every four processors).")
+    private @Nullable String eventLoops;
+
     private final Map<String, String> environment;
 
     NodeSettings(Map<String, String> environment) {
@@ -78,6 +91,7 @@ final class NodeSettings {
         logFile = logFile != null ? logFile : before.logFile;
         warmUp = warmUp != null ? warmUp : before.warmUp;
         busyPoll = busyPoll != null ? busyPoll : before.busyPoll;
+        eventLoops = eventLoops != null ? eventLoops : before.eventLoops;
     }
 
     /**
@@ -125,6 +139,7 @@ final class NodeSettings {
     void checkProcessSettings() {
         warmUpMax();
         pollMax();
+        eventLoops();
         logFile();
     }
 
@@ -138,6 +153,14 @@ final class NodeSettings {
 
     Duration pollMax() {
         return time("--busy-poll", busyPoll, "WALRUS_BUSY_POLL", BUSY_POLL);
+    }
+
+    /** Returns 0 if the number is not set. */
+    int eventLoops() {
+        return eventLoops != null
+                ? MachineSize.parseEventLoops("--event-loops", eventLoops)
+                : MachineSize.parseEventLoops(
+                        "WALRUS_EVENT_LOOPS", environment.getOrDefault("WALRUS_EVENT_LOOPS", ""));
     }
 
     private List<String> otherVariables() {

@@ -5,6 +5,7 @@ import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.internal.VertxBootstrap;
 import io.vertx.core.transport.Transport;
+import io.walrus.node.assembly.MachineSize;
 import java.time.Duration;
 
 /**
@@ -27,12 +28,20 @@ final class ProcessVertx {
                 .executorServiceFactory(new WorkerPools())
                 .options(
                         new VertxOptions()
+                                .setEventLoopPoolSize(poolSize())
                                 .setFileSystemOptions(
                                         new FileSystemOptions()
                                                 .setFileCachingEnabled(false)
                                                 .setClassPathResolvingEnabled(false)))
                 .init()
                 .vertx();
+    }
+
+    /** The native port and the Kafka port each have their own threads. */
+    private static int poolSize() {
+        return Math.max(
+                VertxOptions.DEFAULT_EVENT_LOOP_POOL_SIZE,
+                2 * MachineSize.ofThisJvm().eventLoops());
     }
 
     private static Transport transport(Duration busyPoll) {

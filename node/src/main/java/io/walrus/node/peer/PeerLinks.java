@@ -191,7 +191,7 @@ public final class PeerLinks {
         if (known.isEmpty()) {
             sendToReplica(node, command, reply);
         } else {
-            known.get(Math.floorMod(command.topic().hashCode(), known.size()))
+            known.get(pool.replicaLineOf(command.topic()) % known.size())
                     .runOnContext(turn -> sendToReplica(node, command, reply));
         }
         return reply;

@@ -10,6 +10,7 @@ import java.util.function.Supplier;
  * @param token what a node shows to other nodes to prove that it belongs to the cluster
  * @param connectionsPerLoop connections from each event loop to each other node, in each {@link
  *     Lane}
+ * @param replicaConnections connections that carry entries to each other node
  * @param requestTimeoutMillis how long one request may take
  * @param connectTimeoutMillis how long connecting may take
  * @param frameBytesMax longest request of a client of this cluster
@@ -18,6 +19,7 @@ import java.util.function.Supplier;
 public record PeerOptions(
         String token,
         int connectionsPerLoop,
+        int replicaConnections,
         int requestTimeoutMillis,
         int connectTimeoutMillis,
         int frameBytesMax,

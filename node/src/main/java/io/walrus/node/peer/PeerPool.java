@@ -12,17 +12,23 @@ import io.walrus.client.WalrusClientOptions;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.raft.transport.SelfClosed;
 import io.walrus.protocol.Command;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Connections to other nodes. Each event loop has its own, so that a reply comes back on the thread
- * of its caller without waking another one. Any thread may call.
+ * of its caller without waking another one. Beyond a limit, the loops share those that exist, so a
+ * peer never has more than 64. Any thread may call.
  */
 final class PeerPool implements PeerTransport {
 
@@ -36,10 +42,14 @@ final class PeerPool implements PeerTransport {
 
     private static final int SLOW_LINES = 2_000;
 
+    /** With so many connections for requests to a peer, only a lane that has none gets more. */
+    private static final int OWN_LINES_MAX = 24;
+
     private final Vertx vertx;
     private final SelfClosed selfClosed;
     private final PeerOptions options;
     private final Map<Line, WalrusClient> clients = new ConcurrentHashMap<>();
+    private final Map<Peer, RequestLines> requestLines = new HashMap<>();
     private final Map<Destination, Busy> busy = new ConcurrentHashMap<>();
 
     /** The peers whose address last led to another node, so that this is logged once. */
@@ -83,17 +93,49 @@ final class PeerPool implements PeerTransport {
     /** For replicas; whoever calls, the order of the calls is kept. */
     @Override
     public Connection forReplicas(NodeMetadata node, String topic, boolean isUrgent) {
-        int line = Math.floorMod(topic.hashCode(), options.connectionsPerLoop());
-        int index = isUrgent ? URGENT_LINES + line : SLOW_LINES + line;
+        int index =
+                isUrgent
+                        ? URGENT_LINES + replicaLineOf(topic)
+                        : SLOW_LINES
+                                + Math.floorMod(topic.hashCode(), options.connectionsPerLoop());
         return clients.computeIfAbsent(
                         new Line(Peer.of(node), Optional.empty(), index), this::connect)
                 ::send;
     }
 
+    @Override
+    public int replicaLineOf(String topic) {
+        return Math.floorMod(topic.hashCode(), options.replicaConnections());
+    }
+
     private WalrusClient client(Peer peer, String topic, Lane lane) {
         int perLane = options.connectionsPerLoop();
         int index = lane.ordinal() * perLane + Math.floorMod(topic.hashCode(), perLane);
-        return clients.computeIfAbsent(new Line(peer, currentLoop(), index), this::connect);
+        var line = new Line(peer, currentLoop(), index);
+        WalrusClient known = clients.get(line);
+        return known != null ? known : assign(line);
+    }
+
+    private synchronized WalrusClient assign(Line line) {
+        RequestLines ofPeer = requestLines.computeIfAbsent(line.peer(), none -> new RequestLines());
+        return clients.computeIfAbsent(line, ofPeer::assign);
+    }
+
+    /** The connections for requests to one peer. The pool's lock guards them. */
+    private final class RequestLines {
+        private final Map<Integer, Deque<WalrusClient>> byIndex = new HashMap<>();
+        private int count;
+
+        /** Opens a connection, or returns the one with that index that was assigned longest ago. */
+        WalrusClient assign(Line line) {
+            Deque<WalrusClient> open =
+                    byIndex.computeIfAbsent(line.index(), none -> new ArrayDeque<>());
+            boolean opens = open.isEmpty() || count < OWN_LINES_MAX;
+            WalrusClient client = opens ? connect(line) : open.remove();
+            count += opens ? 1 : 0;
+            open.add(client);
+            return client;
+        }
     }
 
     /**
@@ -175,26 +217,31 @@ final class PeerPool implements PeerTransport {
 
     @Override
     public void reconnect() {
-        var old = List.copyOf(clients.values());
-        clients.clear();
-        old.forEach(WalrusClient::close);
+        removeLines(peer -> true).forEach(WalrusClient::close);
     }
 
     @Override
     public void keepOnly(Set<Peer> peers) {
         mismatched.retainAll(peers);
+        removeLines(peer -> !peers.contains(peer)).forEach(WalrusClient::close);
+    }
+
+    private synchronized Set<WalrusClient> removeLines(Predicate<Peer> isRemoved) {
+        var removed = new HashSet<WalrusClient>();
+        requestLines.keySet().removeIf(isRemoved);
         clients.forEach(
                 (line, client) -> {
-                    if (!peers.contains(line.peer()) && clients.remove(line, client)) {
-                        client.close();
+                    if (isRemoved.test(line.peer()) && clients.remove(line, client)) {
+                        removed.add(client);
                     }
                 });
+        return removed;
     }
 
     @Override
     public Future<Void> close() {
         var closing = new ArrayList<Future<Void>>();
-        clients.values().forEach(client -> closing.add(client.close()));
+        Set.copyOf(clients.values()).forEach(client -> closing.add(client.close()));
         return Future.join(closing).mapEmpty();
     }
 }

@@ -45,4 +45,9 @@ public interface PeerTransport {
 
     /** Closes all connections, after their requests in flight. */
     Future<Void> close();
+
+    /** Returns the number of the connection that carries the entries of a topic, from 0. */
+    default int replicaLineOf(String topic) {
+        return 0;
+    }
 }

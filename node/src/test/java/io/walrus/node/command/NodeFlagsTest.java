@@ -67,6 +67,13 @@ class NodeFlagsTest {
                 .contains("--busy-poll must be 0 or a duration", "250us", "got '50'");
     }
 
+    @Test
+    void invalidNumberOfEventLoopsIsRefused() {
+        assertThat(node().execute("--event-loops", "-1")).isEqualTo(2);
+        assertThat(err.toString(UTF_8))
+                .contains("--event-loops must be a number from 1 to 256", "got '-1'");
+    }
+
     private NodeOptions printed(String... flags) {
         var all = new ArrayList<>(List.of("--print-config"));
         all.addAll(List.of(flags));

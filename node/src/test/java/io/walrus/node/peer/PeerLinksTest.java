@@ -10,7 +10,9 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import io.walrus.metadata.NodeMetadata;
@@ -26,6 +28,7 @@ import io.walrus.protocol.RequestParser;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -53,14 +56,14 @@ class PeerLinksTest {
     private final PeerLinks links =
             new PeerLinks(
                     vertx,
-                    new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null),
+                    new PeerOptions("peer", 1, 1, 30_000, 30_000, 1 << 20, () -> null),
                     new SystemScheduler("test-timer"));
 
     /** Its patience is soon at an end. */
     private final PeerLinks hasty =
             new PeerLinks(
                     vertx,
-                    new PeerOptions("peer", 1, 400, 30_000, 1 << 20, () -> null),
+                    new PeerOptions("peer", 1, 1, 400, 30_000, 1 << 20, () -> null),
                     new SystemScheduler("test-timer"));
 
     private final List<Runnable> heldBack = new CopyOnWriteArrayList<>();
@@ -131,6 +134,25 @@ class PeerLinksTest {
             assertThat(answered).isSameAs(thread);
         }
         assertThat(ways).hasSize(2).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void manyEventLoopsShareALimitedNumberOfConnections() throws Exception {
+        NodeMetadata peer = peer();
+        Vertx large = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(40));
+        try {
+            for (int loop = 0; loop < 40; loop++) {
+                Context own = ((VertxInternal) large).createEventLoopContext();
+                assertThat(await(on(own, () -> append(peer, bytes("a"), false))).remaining())
+                        .isZero();
+            }
+
+            assertThat(ways).hasSize(40);
+            assertThat(Set.copyOf(ways)).hasSize(24);
+            await(links.close());
+        } finally {
+            await(large.close());
+        }
     }
 
     @Test

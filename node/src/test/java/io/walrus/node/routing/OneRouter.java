@@ -39,7 +39,7 @@ public final class OneRouter implements AutoCloseable {
     final PeerLinks links =
             new PeerLinks(
                     vertx,
-                    new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null),
+                    new PeerOptions("peer", 1, 1, 30_000, 30_000, 1 << 20, () -> null),
                     new SystemScheduler("test-timer"));
     public final DataPlane dataPlane;
     public final DataPlaneWiring plane;

@@ -166,7 +166,7 @@ class RoutingVerticleTest {
     }
 
     private RoutingVerticle verticle(Function<PeerLinks, RoutingVerticle.Parts> newPlane) {
-        var peers = new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null);
+        var peers = new PeerOptions("peer", 1, 1, 30_000, 30_000, 1 << 20, () -> null);
         return new RoutingVerticle(metadata, OPTIONS, peers, scheduler, newPlane);
     }
 

@@ -68,6 +68,27 @@ final class LearnersTest {
         Members.eventually(() -> members.all().stream().noneMatch(LearnersTest::holdsLease));
     }
 
+    /** From nine members on, replies to heartbeats are short. */
+    @Test
+    @Tag("scale")
+    void everyMemberOfALargeClusterLearnsOfTheOthers() {
+        IntStream.rangeClosed(1, 10).forEach(members::start);
+        awaitRoles(Set.of(1, 2, 3, 4, 5), Set.of(6, 7, 8, 9, 10));
+        assertServes(10);
+        long index = members.leader().status().lastLogIndex();
+        Members.eventually(
+                () ->
+                        members.get(6).status().replicatedIndex().values().stream()
+                                        .filter(one -> one >= index)
+                                        .count()
+                                == 10);
+
+        members.stop(10);
+        Members.eventually(
+                () -> members.all().stream().allMatch(member -> member.liveNodes().size() == 9));
+        assertServes(9);
+    }
+
     @Test
     void learnerVotesBeforeAVoterIsRemoved() {
         IntStream.rangeClosed(1, 7).forEach(members::start);

@@ -130,7 +130,12 @@ public final class Engine {
                         options.observer(),
                         cause -> FailureMark.leave(disk, options.directory(), cause));
         var inFlight = new InFlightLimit(options.inFlightMax(), options.inFlightBytesMax());
-        this.completer = new FutureCompleter(health, inFlight, runtime);
+        this.completer =
+                new FutureCompleter(
+                        health,
+                        inFlight,
+                        runtime,
+                        options.replica() ? runtime.callbackThreadsMax() : 1);
         FileHandleCache openFiles = disk.handles();
         this.dirty = new DirtyFiles(openFiles);
         var records = new CatalogAndCursors(this);

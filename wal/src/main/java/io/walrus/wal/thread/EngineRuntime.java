@@ -32,6 +32,13 @@ public interface EngineRuntime {
         return pool(role, 1);
     }
 
+    /**
+     * The callback threads of a node's log. An application's log has one, as its callbacks expect.
+     */
+    default int callbackThreadsMax() {
+        return 1;
+    }
+
     /** Creates a loop that is not started yet. */
     EngineLoop loop(String role, EngineLoop.Body body);
 

@@ -8,14 +8,22 @@ import java.util.function.Supplier;
 /** The runtime of a real log, in which every loop and every pool has its own daemon threads. */
 public final class ThreadedRuntime implements EngineRuntime {
 
+    private static final int PROCESSORS_PER_CALLBACK_THREAD = 4;
+
     private final SecureRandom random = new SecureRandom();
     private final LongSupplier nanoClock;
+    private final int processors;
 
     public ThreadedRuntime() {
         this(System::nanoTime);
     }
 
     public ThreadedRuntime(LongSupplier nanoClock) {
+        this(nanoClock, Runtime.getRuntime().availableProcessors());
+    }
+
+    public ThreadedRuntime(LongSupplier nanoClock, int processors) {
+        this.processors = processors;
         this.nanoClock = nanoClock;
     }
 
@@ -42,6 +50,11 @@ public final class ThreadedRuntime implements EngineRuntime {
     @Override
     public EnginePool pool(String role, int threads) {
         return new EngineExecutor(role, threads);
+    }
+
+    @Override
+    public int callbackThreadsMax() {
+        return Math.max(1, processors / PROCESSORS_PER_CALLBACK_THREAD);
     }
 
     @Override

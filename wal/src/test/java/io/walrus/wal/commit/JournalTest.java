@@ -162,7 +162,8 @@ final class JournalTest {
                             await(goOn);
                         });
         var health = new LogHealth(WalObserver.NONE, cause -> {});
-        var completer = new FutureCompleter(health, new InFlightLimit(1, 1), new ThreadedRuntime());
+        var completer =
+                new FutureCompleter(health, new InFlightLimit(1, 1), new ThreadedRuntime(), 1);
         var flusher =
                 new Flusher(health, slow, completer, FsyncPolicy.none(), new ThreadedRuntime());
         flusher.start();

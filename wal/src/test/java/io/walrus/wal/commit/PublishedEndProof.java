@@ -77,7 +77,7 @@ public final class PublishedEndProof {
                                 Runnable::run,
                                 health,
                                 new Unpublished(),
-                                new FutureCompleter(health, inFlight, new ThreadedRuntime()),
+                                new FutureCompleter(health, inFlight, new ThreadedRuntime(), 1),
                                 inFlight,
                                 new DirtyFiles(openFiles),
                                 () -> 7,

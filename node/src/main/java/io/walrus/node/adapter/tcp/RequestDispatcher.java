@@ -378,7 +378,7 @@ final class RequestDispatcher {
         }
         switch (command.verb()) {
             case STATE -> state(((Command.State) command).topic(), answer);
-            case METRICS -> report(reports::metrics, answer);
+            case METRICS -> report(isPeer ? reports::metricsForPeer : reports::metrics, answer);
             case HEALTH ->
                     reports.health(isPeer, gate.visible(), gate.isConfined())
                             .whenComplete(

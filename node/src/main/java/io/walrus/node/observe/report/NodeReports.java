@@ -100,12 +100,25 @@ public final class NodeReports {
 
     /** How the cluster stands, as this node knows it. */
     public String metrics() {
+        return metrics(node -> true);
+    }
+
+    /** The same without the other members. All nodes ask each other, and know those anyway. */
+    public String metricsForPeer() {
+        int self = status.facts().nodeId();
+        return metrics(node -> node == self);
+    }
+
+    private String metrics(Predicate<Integer> isListed) {
         RaftStatus own = status.raft();
         ClusterMetadata now = status.view();
         var replication = new TreeMap<Integer, LogIndex>();
         own.replicatedIndex().forEach((node, index) -> replication.put(node, new LogIndex(index)));
         var nodes = new TreeMap<Integer, MetricsReport.Member>();
-        now.nodes().forEach((id, node) -> nodes.put(id, address(now, node, own)));
+        now.nodes().values().stream()
+                .filter(node -> isListed.test(node.id()))
+                .forEach(node -> nodes.put(node.id(), address(now, node, own)));
+        replication.keySet().removeIf(isListed.negate());
         var membership = new MetricsReport.Membership(List.of(List.copyOf(own.voters())), nodes);
         LongSummaryStatistics open = status.openCounts();
         var metrics =

@@ -11,6 +11,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.Zones;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.segment.Reason;
@@ -496,8 +497,9 @@ public final class SegmentReader {
     }
 
     /**
-     * The nodes to ask, in order: this one, the live ones in turn from segment to segment, and the
-     * rest. There are none until the replicas of an interrupted segment have agreed on its count.
+     * The nodes to ask, in order: this one, the live ones in its zone, the other live ones in turn
+     * from segment to segment, and the rest. There are none until the replicas of an interrupted
+     * segment have agreed on its count.
      */
     private List<Integer> replicasOf(ClusterMetadata view, SegmentMetadata segment) {
         if (segment.state() != SegmentState.SEALED) {
@@ -507,7 +509,8 @@ public final class SegmentReader {
         }
         List<Integer> holders = new ArrayList<>(segment.holders(view));
         Collections.rotate(holders, segment.number());
-        holders.sort(peers.liveFirst());
+        holders.sort(
+                peers.liveFirst().thenComparing(node -> !Zones.areSame(view, self.nodeId(), node)));
         if (holders.remove(Integer.valueOf(self.nodeId()))) {
             holders.add(0, self.nodeId());
         }

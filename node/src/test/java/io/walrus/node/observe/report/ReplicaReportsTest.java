@@ -66,6 +66,22 @@ class ReplicaReportsTest {
     }
 
     @Test
+    void metricsForAPeerListNoOtherMember() {
+        status.view = clusterOfThree(3, new Placement(1, List.of(1, 2, 3)));
+
+        assertThat(membersIn(reports.metrics())).containsExactly("1", "2", "3");
+        assertThat(membersIn(reports.metricsForPeer())).containsExactly("1");
+    }
+
+    private static Set<String> membersIn(String metrics) {
+        return new JsonObject(metrics)
+                .getJsonObject("membership_config")
+                .getJsonObject("membership")
+                .getJsonObject("nodes")
+                .fieldNames();
+    }
+
+    @Test
     void helloReportsHowLongAgoTheLeaseExpired() {
         status.leaseNanosLeft = 1_000_000_000L;
         assertThat(reports.hello(false, List.of(), false)).contains("\"lease_expired_millis\":0");

@@ -55,7 +55,7 @@ final class ReplicaMonitorTest {
         var peers =
                 new PeerLinks(
                         vertx,
-                        new PeerOptions("peer", 1, 30_000, 30_000, 1 << 20, () -> null),
+                        new PeerOptions("peer", 1, 1, 30_000, 30_000, 1 << 20, () -> null),
                         new SystemScheduler("test-timer"));
         replication =
                 new Replication(

@@ -70,7 +70,7 @@ public final class Heartbeats {
                         identity.nodeId(),
                         identity.storeId(),
                         lease.wantsLease() ? identity.boots() : PortMessages.Heartbeat.NO_LEASE,
-                        published.view().version(),
+                        ShortStanding.claim(lease.standing(), published.view().version()),
                         raftNode.lastLogIndex());
         long sentNanos = options.nanoClock().getAsLong();
         if (raftNode.isLeader()) {

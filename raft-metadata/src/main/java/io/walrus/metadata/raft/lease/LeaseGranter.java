@@ -86,6 +86,7 @@ public final class LeaseGranter {
 
     private long confirmingSinceNanos;
     private long lastTickNanos;
+    private long ticks;
     private long pauseNanos = Long.MAX_VALUE;
     private int graceTicks;
 
@@ -164,6 +165,7 @@ public final class LeaseGranter {
         pauseNanos = PAUSE_PERIODS * TimeUnit.MILLISECONDS.toNanos(periodMillis);
         graceTicks = wasPaused() ? GRACE_TICKS : Math.max(0, graceTicks - 1);
         lastTickNanos = clock.getAsLong();
+        ticks++;
         if (!leads()) {
             lastIndexByNode.clear();
             takeovers.endTerm();
@@ -356,7 +358,11 @@ public final class LeaseGranter {
             if (!isConfirmed || !stillLeads) {
                 one.reply().accept(refused("a majority has not confirmed this leader"));
             } else if (leases.grant(one.heartbeat().nodeId(), one.receivedNanos())) {
-                one.reply().accept(granted());
+                one.reply()
+                        .accept(
+                                granted(
+                                        ShortStanding.shorten(
+                                                standing(), one.heartbeat().version(), ticks)));
             } else {
                 one.reply().accept(refused("its segments are being moved to other nodes"));
             }
@@ -364,9 +370,9 @@ public final class LeaseGranter {
         confirm();
     }
 
-    private PortMessages.HeartbeatReply granted() {
+    private PortMessages.HeartbeatReply granted(PortMessages.GroupStatus standing) {
         return new PortMessages.HeartbeatReply(
-                true, "", published.view().version(), standing(), hashes.marks());
+                true, "", published.view().version(), standing, hashes.marks());
     }
 
     private PortMessages.HeartbeatReply refused(String why) {

@@ -50,7 +50,7 @@ public final class LeaseKeeper {
 
     /** The leader's answer to the heartbeat that was sent at that time. */
     void answered(long sentNanos, PortMessages.HeartbeatReply reply) {
-        standing = reply.standing();
+        standing = ShortStanding.merge(standing, reply.standing());
         wasAnswered = true;
         ended(sentNanos);
         if (reply.granted()) {
