@@ -40,14 +40,17 @@ final class InPlaceStreams {
         if (!hasLargeFrame && (wouldWait || groupBytes < TOTAL_BYTES_MIN)) {
             return Map.of();
         }
-        var heavy = new LinkedHashMap<Stream, Long>();
         for (PendingCommit at : writes) {
-            if (at.file != null) {
-                heavy.merge(at.stream, (long) at.frameBytes, Long::sum);
-            }
+            at.stream.groupBytes += at.file == null ? 0 : at.frameBytes;
         }
         // A frame that the journal cannot hold exceeds both limits by itself.
-        heavy.values().removeIf(bytes -> bytes < STREAM_BYTES_MIN);
+        var heavy = new LinkedHashMap<Stream, Long>();
+        for (PendingCommit at : writes) {
+            if (at.stream.groupBytes >= STREAM_BYTES_MIN) {
+                heavy.put(at.stream, at.stream.groupBytes);
+            }
+            at.stream.groupBytes = 0;
+        }
         return heavy.values().stream().mapToLong(Long::longValue).sum() < TOTAL_BYTES_MIN
                 ? Map.of()
                 : heavy;

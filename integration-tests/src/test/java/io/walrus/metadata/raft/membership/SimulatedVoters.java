@@ -20,8 +20,8 @@ public final class SimulatedVoters {
     public Set<Integer> in(ClusterMetadata state) {
         Set<Integer> members = state.nodes().keySet();
         voters.retainAll(members);
-        if (members.size() <= VoterPlan.VOTERS_MAX) {
-            voters.addAll(members);
+        if (members.size() <= VoterPlan.VOTERS_MAX || voters.isEmpty()) {
+            members.stream().limit(VoterPlan.VOTERS_MAX).forEach(voters::add);
         }
         return voters;
     }
