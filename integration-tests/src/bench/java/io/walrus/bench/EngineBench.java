@@ -4,6 +4,7 @@ import io.walrus.bench.aging.AgingBench;
 import io.walrus.bench.child.Findings;
 import io.walrus.bench.engine.Engines;
 import io.walrus.bench.headline.HeadlineBench;
+import io.walrus.bench.kafka.DiskBench;
 import io.walrus.bench.kafka.KafkaBench;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
@@ -67,6 +68,9 @@ public final class EngineBench {
         }
         if (args.length > 0 && (args[0].equals("kafka") || args[0].equals("link"))) {
             System.exit(KafkaBench.run(args, System.out, System.err));
+        }
+        if (args.length > 0 && args[0].equals("disk")) {
+            System.exit(DiskBench.run(args, System.out, System.err));
         }
         if (args.length > 0 && args[0].equals("topics")) {
             System.exit(TopicsBench.run(args, System.out, System.err));

@@ -80,6 +80,18 @@ record Headline(Part part, String row, String title, String unit, double target)
                             "Server CPU to consume, lz4",
                             "ms/GB",
                             1),
+                    new Headline(Part.DISK, "disk-16k", "Cloud disk, batches of 16 kB", "MB/s"),
+                    new Headline(Part.DISK, "disk-128k", "Cloud disk, batches of 128 kB", "MB/s"),
+                    new Headline(
+                            Part.DISK,
+                            "disk-written-16k",
+                            "Bytes written, batches of 16 kB",
+                            "per byte"),
+                    new Headline(
+                            Part.DISK,
+                            "disk-written-128k",
+                            "Bytes written, batches of 128 kB",
+                            "per byte"),
                     new Headline(
                             Part.REPLICAS,
                             "replicated-durable",
@@ -102,6 +114,7 @@ record Headline(Part part, String row, String title, String unit, double target)
         return switch (part) {
             case SERVERS, SERVERS_DURABLE, START -> Section.SERVERS;
             case KAFKA_DURABLE, KAFKA -> Section.KAFKA;
+            case DISK -> Section.DISK;
             case REPLICAS -> Section.REPLICAS;
             case FAILOVER -> Section.FAILOVER;
             case ENGINE_APPEND, ENGINE_READ -> Section.ENGINE;

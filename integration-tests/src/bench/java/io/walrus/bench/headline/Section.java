@@ -10,6 +10,10 @@ import java.util.List;
 enum Section {
     SERVERS(Column.WALRUS, new Column("redis", "Redis"), Column.NATS),
     KAFKA(Column.WALRUS, new Column("kafka", "Kafka")),
+    DISK(
+            Column.WALRUS,
+            new Column("kafka", "Kafka, syncing"),
+            new Column("kafka-no-sync", "Kafka, no sync")),
     REPLICAS(Column.WALRUS, Column.NATS),
     FAILOVER(new Column("walrus-2000", "2,000 topics"), new Column("walrus-1", "1 topic")),
     ENGINE(Column.WALRUS, new Column("chronicle", "Chronicle"));

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.Config;
@@ -114,6 +115,7 @@ final class Brokers implements AutoCloseable {
         for (int node = 0; node < nodes; node++) {
             Path data = Files.createDirectories(dir.resolve("node" + node));
             ProcessBuilder command = kind == Kind.KAFKA ? kafka(node, data) : walrus(node, data);
+            command.command().addAll(0, options.serverPrefix);
             command.environment()
                     .putAll(
                             usesClassArchive && kind != Kind.KAFKA
@@ -219,6 +221,10 @@ final class Brokers implements AutoCloseable {
         return builder;
     }
 
+    int firstPort() {
+        return ports[0];
+    }
+
     String addresses() {
         return Arrays.stream(ports).mapToObj(port -> "127.0.0.1:" + port).collect(joining(","));
     }
@@ -295,14 +301,20 @@ final class Brokers implements AutoCloseable {
 
     /** Returns the size of the topic's largest replica, as DescribeLogDirs reports it. */
     long storedBytes(String topic) throws ExecutionException, InterruptedException {
+        return replicaBytes(topic).max().orElse(0);
+    }
+
+    long totalBytes(String topic) throws ExecutionException, InterruptedException {
+        return replicaBytes(topic).sum();
+    }
+
+    private LongStream replicaBytes(String topic) throws ExecutionException, InterruptedException {
         List<Integer> ids = IntStream.rangeClosed(1, nodes).boxed().toList();
         return admin.describeLogDirs(ids).allDescriptions().get().values().stream()
                 .flatMap(dirs -> dirs.values().stream())
                 .flatMap(logDir -> logDir.replicaInfos().entrySet().stream())
                 .filter(replica -> replica.getKey().topic().equals(topic))
-                .mapToLong(replica -> replica.getValue().size())
-                .max()
-                .orElse(0);
+                .mapToLong(replica -> replica.getValue().size());
     }
 
     /** Returns the number of records in the topic, apart from those of {@link #createTopic}. */

@@ -90,7 +90,9 @@ public final class KafkaBench {
         List<KafkaRow> rows;
         try {
             options = new KafkaOptions(List.of(args).subList(1, args.length));
-            rows = options.select(needsLink ? KafkaRow.onLimitedLink() : KafkaRow.all());
+            rows =
+                    options.select(
+                            needsLink ? KafkaRow.onLimitedLink() : KafkaRow.all(), KafkaRow::name);
         } catch (IllegalArgumentException badArgument) {
             progress.println(badArgument.getMessage() + "\n" + KafkaOptions.USAGE);
             return 2;

@@ -7,15 +7,19 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The command line of the {@code kafka} suite. The fields do not change after parsing. */
+/**
+ * The command line of the {@code kafka} suite. The fields do not change once a server has started.
+ */
 final class KafkaOptions {
     static final String USAGE =
             """
             usage: kafka [options]   Kafka's performance tools against Walrus and Kafka
                    link [options]    the same over a link of 1 Gbit/s, counting its bytes; needs root
+                   disk [options]    prepared batches on a disk of 125 MB/s, counting its bytes; needs root
               --rows a,b            only these rows; * matches any text, as in 'durable-*,*-lz4-n1-*'
               --list                print the rows and measure nothing
               --only SYSTEM         run only walrus or only kafka, and any baselines
@@ -51,6 +55,7 @@ final class KafkaOptions {
     String heap = "1g";
     String walrusJvm = "";
     List<String> walrusFlags = List.of();
+    List<String> serverPrefix = List.of();
     List<Integer> warmGib = List.of(0);
     Path dir = Path.of("target", "bench-data");
     Path results = Path.of("target", "bench-results");
@@ -138,20 +143,23 @@ final class KafkaOptions {
     }
 
     /** Returns the rows that {@code --rows} selects. */
-    List<KafkaRow> select(List<KafkaRow> all) {
+    <T> List<T> select(List<T> all, Function<T, String> nameOf) {
         for (String pattern : rowPatterns) {
-            if (all.stream().noneMatch(row -> matches(pattern, row))) {
+            if (all.stream().noneMatch(row -> matches(pattern, nameOf.apply(row)))) {
                 throw new IllegalArgumentException(
                         "no row matches '" + pattern + "'; --list prints the rows");
             }
         }
         return all.stream()
-                .filter(row -> rowPatterns.stream().anyMatch(pattern -> matches(pattern, row)))
+                .filter(
+                        row ->
+                                rowPatterns.stream()
+                                        .anyMatch(pattern -> matches(pattern, nameOf.apply(row))))
                 .toList();
     }
 
-    private static boolean matches(String pattern, KafkaRow row) {
-        return row.name().matches(Pattern.quote(pattern).replace("*", "\\E.*\\Q"));
+    private static boolean matches(String pattern, String name) {
+        return name.matches(Pattern.quote(pattern).replace("*", "\\E.*\\Q"));
     }
 
     private static List<String> words(String text) {

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Starts the harness again in a network namespace of its own, so that the machine's interfaces are
- * never changed, and nothing is left behind.
+ * Starts the harness again in a network namespace of its own, with its own mounts, so that the
+ * machine is never changed, and nothing is left behind.
  */
 public final class NetworkNamespace {
     private NetworkNamespace() {}
@@ -41,7 +41,8 @@ public final class NetworkNamespace {
 
     private static List<String> inNamespace(String setup, List<String> command) {
         String script = "PATH=$PATH:/usr/sbin:/sbin\nip link set lo up\n" + setup + "\nexec \"$@\"";
-        List<String> all = new ArrayList<>(List.of("unshare", "--net", "sh", "-ec", script, "sh"));
+        List<String> all =
+                new ArrayList<>(List.of("unshare", "--net", "--mount", "sh", "-ec", script, "sh"));
         all.addAll(command);
         return all;
     }

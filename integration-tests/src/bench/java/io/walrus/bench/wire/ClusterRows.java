@@ -1,6 +1,10 @@
 package io.walrus.bench.wire;
 
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.bench.engine.KafkaCluster;
+import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientOptions;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -79,7 +83,7 @@ final class ClusterRows {
                                         ClusterRows::kafka);
         return new WireRow(
                 name,
-                "PUT of 1 KiB, 10 connections × 100 in flight, own topic each, three replicas, acknowledged "
+                "Appends of 1 KiB, 10 Java clients × 100 in flight, own topic each, three replicas, acknowledged "
                         + promise,
                 "entries/s",
                 who,
@@ -88,19 +92,12 @@ final class ClusterRows {
     }
 
     private static double walrus(Three nodes, WireBench.Setting setting) throws Exception {
-        return Load.perSecond(
-                CONNECTIONS,
-                setting,
-                (thread, clock, done) ->
-                        nodes.onNewTopic(
-                                (driver, topic) -> {
-                                    driver.pipeline(
-                                            Driver.frame("PUT", topic),
-                                            IN_FLIGHT,
-                                            clock.start(),
-                                            done);
-                                    return null;
-                                }));
+        Vertx vertx = Vertx.vertx();
+        try {
+            return Peers.perSecond(setting, CONNECTIONS, IN_FLIGHT, thread -> nodes.client(vertx));
+        } finally {
+            vertx.close().await();
+        }
     }
 
     private static double nats(NatsCluster nats, WireBench.Setting setting) throws Exception {
@@ -335,8 +332,37 @@ final class ClusterRows {
             }
         }
 
+        /** Connects a Java client to the leader of a new topic. Closing deletes the topic. */
+        Peers.Publisher client(Vertx vertx) throws IOException {
+            String topic = "t" + topics.getAndIncrement();
+            WalrusClient client =
+                    WalrusClient.create(
+                            vertx,
+                            new WalrusClientOptions()
+                                    .setAddresses("127.0.0.1:" + portOfLeader(topic)));
+            // A topic's first append opens its segment, which must not use up the warm-up time.
+            client.append(topic, Buffer.buffer("first")).await();
+            return new Peers.Publisher() {
+                @Override
+                public CompletableFuture<?> publish(byte[] payload) {
+                    return client.append(topic, Buffer.buffer(payload))
+                            .toCompletionStage()
+                            .toCompletableFuture();
+                }
+
+                @Override
+                public void close() {
+                    client.delete(topic).eventually(client::close).await();
+                }
+            };
+        }
+
         /** Creates the topic and connects to the node that leads it. */
         Driver atLeaderOf(String topic) throws IOException {
+            return new Driver(portOfLeader(topic));
+        }
+
+        private int portOfLeader(String topic) throws IOException {
             try (Driver any = new Driver(ports[0])) {
                 any.ask("REGISTER " + topic);
                 String state = any.ask("STATE " + topic);
@@ -344,7 +370,7 @@ final class ClusterRows {
                 if (!leader.find()) {
                     throw new IOException("expected the leader of " + topic + ", got " + state);
                 }
-                return new Driver(hosts.advertised(ports[Integer.parseInt(leader.group(1)) - 1]));
+                return hosts.advertised(ports[Integer.parseInt(leader.group(1)) - 1]);
             }
         }
 
