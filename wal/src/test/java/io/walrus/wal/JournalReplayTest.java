@@ -4,7 +4,6 @@ import static io.walrus.wal.LogOnDisk.TOPIC;
 import static io.walrus.wal.LogOnDisk.refused;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.IOException;
@@ -24,13 +23,10 @@ final class JournalReplayTest {
     private void writeAndLoseTheFiles(int seed) throws IOException {
         log = new LogOnDisk(FsyncPolicy.each(), Backend.FILE_CHANNEL);
         log.wal.close();
+        // In simulated time the disk is always fast, so even the large entry is journaled.
         log.wal = SimulatedWal.open(log.options, log.disk, new ManualTasks(), 1);
         for (int n = 0; n < ENTRIES; n++) {
-            if (n == HURT) {
-                appendDuringALongSync(text(seed, n));
-            } else {
-                log.append(text(seed, n));
-            }
+            log.append(text(seed, n));
         }
         SimulatedDisk next = log.disk.processCrash();
         log.closeCrashed();
@@ -40,21 +36,6 @@ final class JournalReplayTest {
                 next.delete(file);
             }
         }
-    }
-
-    /** At any other time, such a large entry would skip the journal. */
-    private void appendDuringALongSync(String text) {
-        for (int topic = 0; topic < 16; topic++) {
-            log.wal.append("other-" + topic, LogOnDisk.bytes("x"));
-        }
-        log.disk.onCall(
-                (call, path) -> {
-                    if (call == DiskCall.FORCE && LogPaths.isBelow(path, "streams")) {
-                        log.disk.onCall((later, any) -> {});
-                        log.append(text);
-                    }
-                });
-        log.wal.sync();
     }
 
     /** One of them is nearly as long as a piece. */

@@ -206,22 +206,31 @@ final class WrittenOnceTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"12, 64000, 0", "2, 64000, 0", "1, 64000, 1", "12, 16000, 1"})
-    void groupSkipsTheJournalIfEachFileAndAllTogetherAreWorthTheirSyncs(
-            int topics, int bytes, int journalWrites) {
+    @CsvSource({
+        "1000, 12, 64000, 0",
+        "1000, 2, 64000, 0",
+        "1000, 1, 64000, 1",
+        "1000, 12, 16000, 1",
+        "100, 4, 64000, 1"
+    })
+    void groupSkipsTheJournalOfASlowDiskIfItsFilesAreWorthTheirSyncs(
+            int syncMicros, int topics, int bytes, int journalWrites) {
         var log = new Log(EACH);
+        log.disk.onCall(
+                (call, path) -> log.tasks.now += call == DiskCall.FORCE ? syncMicros * 1_000L : 0);
+        log.wal.append("t0", Setups.bytes("measured"));
         List<Path> writes = log.recordWrites("journal");
         for (int topic = 0; topic < topics; topic++) {
             var unused = log.wal.appendAsync("t" + topic, Setups.buffer("x".repeat(bytes)));
         }
         log.tasks.advance(Duration.ZERO);
 
+        assertThat(log.wal.stats().entriesAppended()).isEqualTo(1 + topics);
         assertThat(writes).hasSize(journalWrites);
         try (Wal reopened = SimulatedWal.open(EACH, log.disk.crash(1), new ManualTasks(), 2)) {
             assertThat(reopened.topics())
                     .hasSize(topics)
-                    .extracting(reopened::endOffset)
-                    .containsOnly(1L);
+                    .allMatch(topic -> reopened.endOffset(topic) == log.wal.endOffset(topic));
         }
     }
 

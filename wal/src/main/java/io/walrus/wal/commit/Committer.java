@@ -39,6 +39,7 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
     private final CommitQueue queue = new CommitQueue();
     private final LoneCommits lone = new LoneCommits(queue, this::commitOrFail);
     private final CommitDelay delay;
+    private final InPlaceStreams inPlaceStreams = new InPlaceStreams();
     private ByteBuffer buffer = LittleEndian.allocateDirect(FIRST_BUFFER_BYTES);
     private ByteBuffer view = buffer.duplicate();
     private final CRC32C crc = new CRC32C();
@@ -180,7 +181,7 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
     private void makeDurable(PendingCommit oldest) throws IOException {
         List<PendingCommit> writes = closeWrites(oldest);
         syncer.syncCatalog();
-        Map<Stream, Long> inPlace = InPlaceStreams.among(writes, syncer.isSyncingManyStreams());
+        Map<Stream, Long> inPlace = inPlaceStreams.among(writes, syncer.isSyncingManyStreams());
 
         // A journaled frame may follow its topic's frames in a shared log.
         boolean isBefore = !inPlace.isEmpty() && syncer.hasSharedLog(inPlace.keySet());
@@ -286,7 +287,9 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
 
     /** The last records of a group are in the buffer. */
     private void writeAndForce() throws IOException {
+        long started = runtime.nanoTime();
         journal.writeAndForce(buffer.flip());
+        inPlaceStreams.journalSynced(runtime.nanoTime() - started);
         buffer.clear();
     }
 

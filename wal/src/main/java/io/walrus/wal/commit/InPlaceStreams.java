@@ -14,6 +14,9 @@ import java.util.Map;
  * <p>A usual cloud volume allows 125 MB and 3,000 requests a second, so a request is worth about 40
  * kB. Each file costs one. The files also share a commit of the file system's own journal, because
  * they grow, and that takes a few more requests and two more round trips.
+ *
+ * <p>A local disk has bandwidth to spare, and there a sync costs mostly processor time. It shows
+ * itself by a fast sync of the journal. Used by the thread that commits.
  */
 final class InPlaceStreams {
 
@@ -22,7 +25,19 @@ final class InPlaceStreams {
     /** Just below a Kafka batch of 128 KiB, which is never quite full. */
     private static final int TOTAL_BYTES_MIN = 120 << 10;
 
-    private InPlaceStreams() {}
+    private static final int LOCAL_STREAM_BYTES_MIN = 512 << 10;
+
+    /** No network volume syncs this fast. */
+    private static final long LOCAL_SYNC_NANOS_MAX = 400_000;
+
+    private boolean hasSynced;
+    private boolean isLocal;
+
+    /** Reports how long it took to write and sync the journal. */
+    void journalSynced(long nanos) {
+        hasSynced = true;
+        isLocal |= nanos < LOCAL_SYNC_NANOS_MAX;
+    }
 
     /**
      * Returns the chosen streams, with their bytes in the group.
@@ -30,29 +45,36 @@ final class InPlaceStreams {
      * @param wouldWait whether a long sync is running, so that the journal is faster for any frame
      *     that it can hold
      */
-    static Map<Stream, Long> among(List<PendingCommit> writes, boolean wouldWait) {
+    Map<Stream, Long> among(List<PendingCommit> writes, boolean wouldWait) {
+        int streamBytesMin = hasSynced && !isLocal ? STREAM_BYTES_MIN : LOCAL_STREAM_BYTES_MIN;
         long groupBytes = 0;
         boolean hasLargeFrame = false;
         for (PendingCommit at : writes) {
             groupBytes += at.file == null ? 0 : at.frameBytes;
-            hasLargeFrame |= at.file != null && !JournalRecord.holds(at.frameBytes);
+            hasLargeFrame |= isTooLarge(at);
         }
-        if (!hasLargeFrame && (wouldWait || groupBytes < TOTAL_BYTES_MIN)) {
+        if (!hasLargeFrame
+                && (wouldWait || groupBytes < Math.max(TOTAL_BYTES_MIN, streamBytesMin))) {
             return Map.of();
         }
         for (PendingCommit at : writes) {
             at.stream.groupBytes += at.file == null ? 0 : at.frameBytes;
         }
-        // A frame that the journal cannot hold exceeds both limits by itself.
+
         var heavy = new LinkedHashMap<Stream, Long>();
         for (PendingCommit at : writes) {
-            if (at.stream.groupBytes >= STREAM_BYTES_MIN) {
-                heavy.put(at.stream, at.stream.groupBytes);
+            if (at.stream.groupBytes >= streamBytesMin || isTooLarge(at)) {
+                heavy.merge(at.stream, Math.max(at.stream.groupBytes, at.frameBytes), Math::max);
             }
             at.stream.groupBytes = 0;
         }
+        // A frame that is too large exceeds this limit by itself.
         return heavy.values().stream().mapToLong(Long::longValue).sum() < TOTAL_BYTES_MIN
                 ? Map.of()
                 : heavy;
+    }
+
+    private static boolean isTooLarge(PendingCommit write) {
+        return write.file != null && !JournalRecord.holds(write.frameBytes);
     }
 }
