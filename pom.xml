@@ -131,6 +131,8 @@
     <surefire.spaces>-XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m</surefire.spaces>
     <!-- .ci/run turns on huge pages where the system offers them. -->
     <surefire.pages />
+    <!-- .ci/deep makes the JVM believe that it has more processors. -->
+    <surefire.processors />
     <!-- Every seed, bit and interleaving of the proofs: the profile "thorough". -->
     <walrus.thorough>false</walrus.thorough>
     <!-- .ci/run adds the tests tagged "slow". Each of the other tags has a step in .ci/deep. -->
@@ -537,7 +539,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${maven-surefire.version}</version>
           <configuration>
-            <argLine>${surefire.jvm} ${surefire.spaces} ${surefire.pages} ${walrus.compiler}</argLine>
+            <argLine>${surefire.jvm} ${surefire.spaces} ${surefire.pages} ${surefire.processors} ${walrus.compiler}</argLine>
             <!--
               Tests that wait run beside tests that use every core. What a test leaves open is counted in its own process.
             -->
