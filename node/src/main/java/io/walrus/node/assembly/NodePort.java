@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.walrus.node.adapter.tcp.ListeningPort;
 import io.walrus.node.options.ListenerOptions;
+import io.walrus.node.options.MachineSize;
 import io.walrus.node.options.OptionRules;
 import io.walrus.node.security.PortTls;
 import io.walrus.text.HostPort;

@@ -33,6 +33,7 @@ import io.walrus.node.observe.status.OpenFiles;
 import io.walrus.node.observe.status.ReplicaSentence;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.options.ListenerOptions;
+import io.walrus.node.options.MachineSize;
 import io.walrus.node.options.OptionRules;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.peer.PeerOptions;
@@ -252,9 +253,9 @@ public final class NodeWiring {
                                 OptionRules.parseFsync(options.fsync()),
                                 options.segmentEntriesMax(),
                                 options.segmentBytesMax(),
-                                machine.storageWorkers(options),
+                                machine.storageWorkers(options.storageWorkers()),
                                 OptionRules.parseStorage(options.storage()),
-                                PackOptions.at(machine.compressionRate(options))),
+                                PackOptions.at(machine.compressionRate(options.compressionRate()))),
                         leasedWrites,
                         segment -> console.timed(plane.rollOver(segment)),
                         console.storageObserver(),
@@ -272,7 +273,7 @@ public final class NodeWiring {
                 new StorageVerticle(
                         store,
                         "walrus-storage-" + options.nodeId() + "-" + System.identityHashCode(this),
-                        machine.storageWorkers(options),
+                        machine.storageWorkers(options.storageWorkers()),
                         FileBudget.of(options.connectionsMax()).logFiles());
         return parts.deploy(
                         outOfMemory.watched(verticle),

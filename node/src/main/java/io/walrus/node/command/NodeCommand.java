@@ -8,7 +8,7 @@ import io.walrus.metadata.raft.NodeRemovedException;
 import io.walrus.metadata.raft.SecondClusterException;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
-import io.walrus.node.assembly.MachineSize;
+import io.walrus.node.options.MachineSize;
 import io.walrus.node.options.NodeOption;
 import io.walrus.node.options.OptionValues;
 import io.walrus.node.task.logging.LoggingBackend;

@@ -3,7 +3,7 @@ package io.walrus.node.command;
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.WalrusNode;
-import io.walrus.node.assembly.MachineSize;
+import io.walrus.node.options.MachineSize;
 import io.walrus.node.options.OptionValues;
 import io.walrus.node.options.OptionVariables;
 import io.walrus.node.options.OptionsText;

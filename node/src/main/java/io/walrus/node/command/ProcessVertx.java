@@ -5,7 +5,7 @@ import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.internal.VertxBootstrap;
 import io.vertx.core.transport.Transport;
-import io.walrus.node.assembly.MachineSize;
+import io.walrus.node.options.MachineSize;
 import java.time.Duration;
 
 /**

@@ -42,7 +42,7 @@ final class PeerPool implements PeerTransport {
 
     private static final int SLOW_LINES = 2_000;
 
-    /** With so many connections for requests to a peer, only a lane that has none gets more. */
+    /** With this many connections for requests to a peer, only a lane that has none gets more. */
     private static final int OWN_LINES_MAX = 24;
 
     private final Vertx vertx;

@@ -88,7 +88,7 @@ public final class LeaderPins {
         return isStopping || (pausedNanos != null && nowNanos - pausedNanos < PAUSE_NANOS_MAX);
     }
 
-    /** Pauses every partition for good, because the node stops. */
+    /** Pauses every partition permanently, because the node stops. */
     public void endDeliveries() {
         isStopping = true;
     }

@@ -108,7 +108,6 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
     public void run() {
         while (true) {
             delay.await();
-
             if (!turn()) {
                 if (closing) {
                     return;

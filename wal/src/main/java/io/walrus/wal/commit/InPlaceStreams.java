@@ -12,11 +12,11 @@ import java.util.Map;
  * twice.
  *
  * <p>A usual cloud volume allows 125 MB and 3,000 requests a second, so a request is worth about 40
- * kB. Each file costs one. The files also share a commit of the file system's own journal, because
- * they grow, and that takes a few more requests and two more round trips.
+ * kB. Each file costs one or two. The files also share a commit of the file system's own journal,
+ * because they grow, and that takes a few more requests and two more round trips.
  *
- * <p>A local disk has bandwidth to spare, and there a sync costs mostly processor time. It shows
- * itself by a fast sync of the journal. Used by the thread that commits.
+ * <p>A local disk has bandwidth to spare, and there a sync costs mostly processor time. One fast
+ * sync of the journal identifies it. Used by the thread that commits.
  */
 final class InPlaceStreams {
 
@@ -68,7 +68,7 @@ final class InPlaceStreams {
             }
             at.stream.groupBytes = 0;
         }
-        // A frame that is too large exceeds this limit by itself.
+        // A frame that is too large always exceeds this limit.
         return heavy.values().stream().mapToLong(Long::longValue).sum() < TOTAL_BYTES_MIN
                 ? Map.of()
                 : heavy;

@@ -1,7 +1,7 @@
 package io.walrus.node.adapter.verb;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.internal.wire.Takes;
+import io.walrus.internal.Takes;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;

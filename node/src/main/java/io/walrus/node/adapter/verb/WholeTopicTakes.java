@@ -1,8 +1,8 @@
 package io.walrus.node.adapter.verb;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.Takes;
 import io.walrus.internal.wire.TakeOrigin;
-import io.walrus.internal.wire.Takes;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.group.TakeOptions;

@@ -239,7 +239,6 @@ public final class GroupCoordinator implements Coordinator {
                                     Arrays.stream(given)
                                             .filter(place -> !state.reserved().contains(place))
                                             .toArray();
-
                             missed.skipReturned(state, free);
                             for (long place : free) {
                                 if (state.pending().contains(place) && state.isExhausted(place)) {

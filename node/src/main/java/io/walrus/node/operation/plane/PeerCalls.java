@@ -4,7 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.OffsetRange;
 import io.walrus.internal.OffsetsChange;
-import io.walrus.internal.wire.Takes;
+import io.walrus.internal.Takes;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
 import io.walrus.node.operation.group.GroupSettings;

@@ -1,4 +1,4 @@
-package io.walrus.node.assembly;
+package io.walrus.node.options;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,22 +18,18 @@ final class MachineSizeTest {
 
         assertThat(machine.eventLoops()).isEqualTo(loops);
         assertThat(machine.replicaConnections()).isEqualTo(connections);
-        assertThat(machine.storageWorkers(NodeOptions.DEFAULTS)).isEqualTo(workers);
-        assertThat(machine.compressionRate(NodeOptions.DEFAULTS)).isEqualTo(mibPerSecond << 20);
+        assertThat(machine.storageWorkers(NodeOptions.DEFAULTS.storageWorkers()))
+                .isEqualTo(workers);
+        assertThat(machine.compressionRate(NodeOptions.DEFAULTS.compressionRate()))
+                .isEqualTo(mibPerSecond << 20);
     }
 
     @Test
     void otherValuesStayAsTheyWereSet() {
         var machine = new MachineSize(64, MachineSize.parseEventLoops("loops", " 3 "));
-        NodeOptions options =
-                NodeOptions.DEFAULTS.with(
-                        draft -> {
-                            draft.storageWorkers = 2;
-                            draft.compressionRate = 1_000_000;
-                        });
 
         assertThat(machine.eventLoops()).isEqualTo(3);
-        assertThat(machine.storageWorkers(options)).isEqualTo(2);
-        assertThat(machine.compressionRate(options)).isEqualTo(1_000_000);
+        assertThat(machine.storageWorkers(2)).isEqualTo(2);
+        assertThat(machine.compressionRate(1_000_000)).isEqualTo(1_000_000);
     }
 }

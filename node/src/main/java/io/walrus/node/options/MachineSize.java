@@ -1,6 +1,5 @@
-package io.walrus.node.assembly;
+package io.walrus.node.options;
 
-import io.walrus.node.NodeOptions;
 
 /**
  * Derives the sizes of a node's pools from the number of processors.
@@ -50,20 +49,24 @@ public record MachineSize(int processors, int eventLoopsWanted) {
     }
 
     /** The connections that carry entries to each other node. */
-    int replicaConnections() {
+    public int replicaConnections() {
         return Math.max(REPLICA_CONNECTIONS_MIN, Math.min(REPLICA_CONNECTIONS_MAX, eventLoops()));
     }
 
-    int storageWorkers(NodeOptions options) {
-        int given = options.storageWorkers();
-        return given == NodeOptions.DEFAULTS.storageWorkers()
+    /** Scales the option if it has its default. */
+    public int storageWorkers(int given) {
+        return isDefault(NodeOption.STORAGE_WORKERS, given)
                 ? Math.max(given, processors / 2)
                 : given;
     }
 
-    long compressionRate(NodeOptions options) {
-        long given = options.compressionRate();
+    /** Likewise. */
+    public long compressionRate(long given) {
         int factor = Math.max(1, Math.min(RATE_FACTOR_MAX, processors / PROCESSORS_PER_RATE));
-        return given == NodeOptions.DEFAULTS.compressionRate() ? factor * given : given;
+        return isDefault(NodeOption.COMPRESSION_RATE, given) ? factor * given : given;
+    }
+
+    private static boolean isDefault(NodeOption option, long value) {
+        return ((Number) option.byDefault()).longValue() == value;
     }
 }

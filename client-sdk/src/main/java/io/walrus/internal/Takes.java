@@ -1,4 +1,4 @@
-package io.walrus.internal.wire;
+package io.walrus.internal;
 
 import io.walrus.protocol.GroupCommand.Take;
 
