@@ -1,6 +1,5 @@
 package io.walrus.node.options;
 
-
 /**
  * Derives the sizes of a node's pools from the number of processors.
  *
