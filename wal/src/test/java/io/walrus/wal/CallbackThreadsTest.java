@@ -6,6 +6,7 @@ import io.walrus.wal.sim.SimulatedDisk;
 import io.walrus.wal.thread.ThreadedRuntime;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,7 +29,7 @@ final class CallbackThreadsTest {
                 WalOptions.in(LogOnDisk.DIR).fsync(FsyncPolicy.each()).replica(isReplica);
         var disk = new SimulatedDisk(1);
         Set<Thread> used = ConcurrentHashMap.newKeySet();
-        Map<String, List<Long>> completed = new ConcurrentHashMap<>();
+        Map<String, List<Long>> completed = new HashMap<>();
 
         try (Wal wal = Wal.open(options, disk, new ThreadedRuntime(System::nanoTime, 16))) {
             // No commit can end while the disk is held, so every callback runs on the log's
