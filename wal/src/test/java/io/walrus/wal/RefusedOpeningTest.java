@@ -58,6 +58,37 @@ final class RefusedOpeningTest {
         }
     }
 
+    /** The next opening finds nothing to cut, so only the failed one can report the loss. */
+    @ParameterizedTest
+    @EachBackend
+    void aCutIsReportedWhicheverSyncOfTheOpeningFails(Backend backend) {
+        var log = new LogOnDisk(FsyncPolicy.none(), backend);
+        log.append("first");
+        log.append("torn entry");
+        Path file = log.lastFile();
+        SimulatedDisk before = log.disk.processCrash();
+        log.closeCrashed();
+        before.flipBit(file, 8L * LogOnDisk.find(before.files().get(file), "torn entry"));
+        int reportedByFailures = 0;
+        for (int skip = 0; skip < 10; skip++) {
+            log.disk = before.copy();
+            log.disk.failOnce(DiskCall.FORCE, skip);
+            try {
+                log.open();
+                log.disk.heal();
+            } catch (WalException refused) {
+                log.open();
+                if (log.wal.recovery().cuts().isEmpty()) {
+                    assertThat(refused).hasMessageContaining("bytes of topic topic in " + file);
+                    reportedByFailures++;
+                }
+            }
+            assertThat(log.read(LogOnDisk.TOPIC)).containsExactly("first");
+            log.closeCrashed();
+        }
+        assertThat(reportedByFailures).isPositive();
+    }
+
     private static boolean opens(LogOnDisk log) {
         try {
             log.open();

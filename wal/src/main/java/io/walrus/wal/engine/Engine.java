@@ -114,7 +114,8 @@ public final class Engine {
             EngineRuntime runtime,
             Closeable lock,
             Catalog catalog,
-            CursorStore cursors)
+            CursorStore cursors,
+            LogRecovery left)
             throws IOException {
         this.options = options;
         this.disk = disk;
@@ -143,7 +144,6 @@ public final class Engine {
         this.flusher = new Flusher(health, syncer, completer, options.fsync(), runtime);
         openFiles.syncBy(() -> flusher.soon(flusher::syncAll));
         long recoveryStartNanos = runtime.nanoTime();
-        var left = new LogRecovery(options, disk, catalog, cursors);
         Path dir = options.directory();
         left.replayTails();
         long lastSequence = left.replayJournal();
@@ -214,12 +214,14 @@ public final class Engine {
         Closeable lock = DirectoryLock.take(disk, options);
         Catalog catalog = null;
         CursorStore cursors = null;
+        LogRecovery recovery = null;
         Engine engine = null;
         try {
             Path dir = options.directory();
             catalog = Catalog.open(disk, dir, options.clock().millis());
             cursors = CursorStore.open(disk, dir, catalog.cursorSlotsInUse());
-            engine = new Engine(options, disk, runtime, lock, catalog, cursors);
+            recovery = new LogRecovery(options, disk, catalog, cursors);
+            engine = new Engine(options, disk, runtime, lock, catalog, cursors, recovery);
             engine.start();
             new RecoverySync(engine).run();
             engine.cleaner.start();
@@ -237,13 +239,17 @@ public final class Engine {
             if (failed instanceof Error error) {
                 throw error;
             }
-            throw failed instanceof WalException refused
-                            && refused.kind() != WalException.Kind.STOPPED
-                    ? refused
-                    : DiskErrors.of(
-                            "open the log",
-                            options.directory(),
-                            failed instanceof IOException io ? io : new IOException(failed));
+            WalException refusal =
+                    failed instanceof WalException refused
+                                    && refused.kind() != WalException.Kind.STOPPED
+                            ? refused
+                            : DiskErrors.of(
+                                    "open the log",
+                                    options.directory(),
+                                    failed instanceof IOException io
+                                            ? io
+                                            : new IOException(failed));
+            throw recovery == null ? refusal : recovery.withCuts(refusal);
         }
     }
 

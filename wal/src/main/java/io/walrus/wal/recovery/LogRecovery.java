@@ -1,6 +1,7 @@
 package io.walrus.wal.recovery;
 
 import io.walrus.wal.RecoveryReport;
+import io.walrus.wal.WalException;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.catalog.Catalog;
 import io.walrus.wal.catalog.CursorStore;
@@ -18,18 +19,21 @@ import io.walrus.wal.stream.Stream;
 import io.walrus.wal.stream.StreamContext;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * Recovers a log: replays its journal into the stream files, then finds the end of each stream.
  * Runs on one thread before the log is visible to anybody; safe to repeat after a crash.
  */
 public final class LogRecovery {
+    private static final int CUTS_NAMED_MAX = 20;
 
     private final WalOptions options;
     private final Disk disk;
@@ -206,5 +210,40 @@ public final class LogRecovery {
 
     public RecoveryReport report(int topics, long elapsedNanos) {
         return findings.report(topics, elapsedNanos);
+    }
+
+    /** Adds the cuts to the failure of this opening, because the next one may not find them. */
+    public WalException withCuts(WalException failure) {
+        List<RecoveryReport.Cut> cuts = findings.cuts();
+        if (cuts.isEmpty()) {
+            return failure;
+        }
+        String named =
+                cuts.stream()
+                        .limit(CUTS_NAMED_MAX)
+                        .map(LogRecovery::describe)
+                        .collect(Collectors.joining(", "));
+        int others = cuts.size() - CUTS_NAMED_MAX;
+        var reported =
+                new WalException(
+                        failure.kind(),
+                        "%s. Recovery had begun to remove torn writes, which the next opening may not report: %s%s"
+                                .formatted(
+                                        failure.getMessage(),
+                                        named,
+                                        others > 0 ? ", and " + others + " more" : ""),
+                        failure.file(),
+                        failure.position(),
+                        failure.getCause());
+        Arrays.stream(failure.getSuppressed()).forEach(reported::addSuppressed);
+        return reported;
+    }
+
+    private static String describe(RecoveryReport.Cut cut) {
+        return "%s bytes%s in %s"
+                .formatted(
+                        cut.bytes(),
+                        cut.topic().isEmpty() ? "" : " of topic " + cut.topic(),
+                        cut.file());
     }
 }

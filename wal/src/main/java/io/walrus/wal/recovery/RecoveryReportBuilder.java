@@ -39,4 +39,8 @@ final class RecoveryReportBuilder {
     List<RecoveryReport.Damage> damages() {
         return damages;
     }
+
+    List<RecoveryReport.Cut> cuts() {
+        return cuts;
+    }
 }

@@ -23,7 +23,11 @@ final class ReopenCheck {
     /** Under this policy what can be read is durable. */
     private final boolean readsAreDurable;
 
-    ReopenCheck(Wal wal, Crash crash, boolean readsAreDurable) {
+    /** The errors of the openings that have failed since the crash. */
+    private final String refusals;
+
+    ReopenCheck(Wal wal, Crash crash, boolean readsAreDurable, String refusals) {
+        this.refusals = refusals;
         this.wal = wal;
         this.crash = crash;
         this.readsAreDurable = readsAreDurable;
@@ -62,6 +66,9 @@ final class ReopenCheck {
                                                 || (cut.topic().isEmpty()
                                                         && LogPaths.isBelow(
                                                                 cut.file(), "streams")));
+        toldCut |=
+                refusals.contains("bytes of topic " + topic.name + " in ")
+                        || refusals.contains("bytes in " + Setting.DIR.resolve("streams"));
         // Rot in records that no index lists hides the end of a topic, which must then be reported.
         boolean toldUnknownEnd =
                 wal.recovery().damages().stream()

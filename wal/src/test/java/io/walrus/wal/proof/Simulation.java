@@ -792,9 +792,10 @@ public final class Simulation {
     private void open(Crash after) {
         Crash crash = after;
         boolean troubled = true;
+        var refusals = new StringBuilder();
         for (int attempt = 1; ; attempt++) {
             troubled = troubleOpening(attempt);
-            boolean opened = isOpened(troubled);
+            boolean opened = isOpened(troubled, refusals);
             disk.heal();
             if (opened && !disk.isOff()) {
                 break;
@@ -813,7 +814,7 @@ public final class Simulation {
         faulty = troubled;
         full = false;
         tellOpened(crash, wal.recovery());
-        new ReopenCheck(wal, crash, setting.eachIsDurable()).run(topics);
+        new ReopenCheck(wal, crash, setting.eachIsDurable(), refusals.toString()).run(topics);
     }
 
     /** Formatted only if it is read. */
@@ -822,7 +823,7 @@ public final class Simulation {
     }
 
     /** Opened, although the power may have gone under a thread in the background by now. */
-    private boolean isOpened(boolean troubled) {
+    private boolean isOpened(boolean troubled, StringBuilder refusals) {
         try {
             wal = opener.apply(setting.options(), disk);
             configureSharing();
@@ -834,6 +835,7 @@ public final class Simulation {
             assertThat(troubled).as("opening: %s", refused.getMessage()).isTrue();
             assertThat(disk.openPaths()).as("files open after a refused opening").isEmpty();
             complete("opening failed: " + refused.getMessage());
+            refusals.append(refused.getMessage());
             return false;
         }
     }
