@@ -213,7 +213,7 @@ final class GroupRequests {
                                     taken.handle(answer);
                                 } else if (step < count) {
                                     ask(count, last, step + 1);
-                                } else if (step >= count && sliceMillis > 0) {
+                                } else if (sliceMillis > 0) {
                                     start();
                                 } else {
                                     taken.complete(List.of());

@@ -266,14 +266,20 @@ public record ClusterMetadata(
      * default.
      */
     public int inheritedReplicas(String name) {
-        return GroupTopic.of(name)
+        return topicOfGroup(name).map(TopicMetadata::replicas).orElse(0);
+    }
+
+    /**
+     * Returns the partition that a group reads, given the name of the group's state topic. This
+     * searches all topics.
+     */
+    public Optional<TopicMetadata> topicOfGroup(String stateTopic) {
+        return GroupTopic.of(stateTopic)
                 .flatMap(
                         group ->
                                 topics.values().stream()
                                         .filter(topic -> topic.id() == group.topicId())
-                                        .findFirst())
-                .map(TopicMetadata::replicas)
-                .orElse(0);
+                                        .findFirst());
     }
 
     /** Returns the retention rule that applies to the topic. */

@@ -1,7 +1,6 @@
 package io.walrus.node.segment;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.LeaderRotation;
 import io.walrus.metadata.TopicLeaders;
 import java.util.OptionalInt;
@@ -20,12 +19,7 @@ public final class QueueLeaders {
 
     /** Returns the node for the next segment of a topic, or empty if the rotation should choose. */
     public static OptionalInt preferred(ClusterMetadata view, String topic, Set<Integer> live) {
-        return GroupTopic.of(topic)
-                .flatMap(
-                        group ->
-                                view.topics().values().stream()
-                                        .filter(one -> one.id() == group.topicId())
-                                        .findFirst())
+        return view.topicOfGroup(topic)
                 .filter(TopicLeaders::appliesTo)
                 .map(
                         partition ->

@@ -133,7 +133,7 @@ public final class SegmentStore {
         this.clock = new ClusterClock(scheduler);
         this.disk = new DiskWatch(scheduler, bytes -> wal.probe(bytes));
         this.syncTimes = new SyncTimes(scheduler::nanoTime, () -> wal.probeSync());
-        this.saturation = new Saturation(scheduler);
+        this.saturation = new Saturation(scheduler, syncTimes);
         this.gate = gate.observed(observer);
         this.lease = gate;
         this.whenFull = whenFull;
@@ -175,7 +175,7 @@ public final class SegmentStore {
                         ? new GradualSync(() -> wal.sync(), workers)::written
                         : bytes -> {};
         Optional<SyncTimes> awaited = syncsEachAppend() ? Optional.of(syncTimes) : Optional.empty();
-        this.events = new ObservedEngine(observer, disk, awaited, saturation, written);
+        this.events = new ObservedEngine(observer, disk, awaited, written);
         this.wal =
                 engine.apply(
                         WalOptions.in(options.dir())

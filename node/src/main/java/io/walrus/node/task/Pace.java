@@ -35,6 +35,11 @@ public final class Pace {
             this.slowdownMax = slowdownMax;
             this.speedupMax = speedupMax;
         }
+
+        /** Uploads and deletions free space, so they continue on a saturated disk. */
+        private boolean givesWay() {
+            return this != TRANSFER && this != DELETION;
+        }
     }
 
     private final Kind kind;
@@ -54,7 +59,7 @@ public final class Pace {
 
     /** Returns the multiple of the nominal rate that applies unless the node is idle. */
     public double busyFactor() {
-        boolean givesWay = kind.speedupMax < UNLIMITED && load.saturatesDisk();
+        boolean givesWay = kind.givesWay() && load.saturatesDisk();
         double wanted = givesWay ? 0 : LEAD * load.bytesPerSecond() / throttle.bytesPerSecond();
         return Math.max(1 / kind.slowdownMax, Math.min(kind.speedupMax, wanted));
     }

@@ -183,9 +183,10 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
         Map<Stream, Long> inPlace = inPlaceStreams.among(writes, syncer.isSyncingManyStreams());
 
         // A journaled frame may follow its topic's frames in a shared log.
-        boolean isBefore = !inPlace.isEmpty() && syncer.hasSharedLog(inPlace.keySet());
-        if (isBefore) {
+        boolean isBeside = !inPlace.isEmpty();
+        if (isBeside && syncer.hasSharedLog(inPlace.keySet())) {
             syncer.syncForCommit(inPlace, List.of());
+            isBeside = false;
         }
         boolean journaled = false;
         for (PendingCommit at : writes) {
@@ -194,7 +195,7 @@ public final class Committer implements AckPolicy, EngineLoop.Body {
                 journaled = true;
             }
         }
-        if (!inPlace.isEmpty() && !isBefore) {
+        if (isBeside) {
             syncer.syncForCommit(
                     inPlace,
                     journaled ? List.of(() -> syncer.timed(writeAndForceJournal)) : List.of());

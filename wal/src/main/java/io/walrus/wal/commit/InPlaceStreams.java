@@ -3,6 +3,7 @@ package io.walrus.wal.commit;
 import io.walrus.wal.format.JournalRecord;
 import io.walrus.wal.stream.PendingCommit;
 import io.walrus.wal.stream.Stream;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,17 +58,21 @@ final class InPlaceStreams {
                 && (wouldWait || groupBytes < Math.max(TOTAL_BYTES_MIN, streamBytesMin))) {
             return Map.of();
         }
-        for (PendingCommit at : writes) {
-            at.stream.groupBytes += at.file == null ? 0 : at.frameBytes;
-        }
-
         var heavy = new LinkedHashMap<Stream, Long>();
+        var withLargeFrames = new HashSet<Stream>();
         for (PendingCommit at : writes) {
-            if (at.stream.groupBytes >= streamBytesMin || isTooLarge(at)) {
-                heavy.merge(at.stream, Math.max(at.stream.groupBytes, at.frameBytes), Math::max);
+            if (at.file != null) {
+                heavy.merge(at.stream, (long) at.frameBytes, Long::sum);
             }
-            at.stream.groupBytes = 0;
+            if (isTooLarge(at)) {
+                withLargeFrames.add(at.stream);
+            }
         }
+        heavy.entrySet()
+                .removeIf(
+                        one ->
+                                one.getValue() < streamBytesMin
+                                        && !withLargeFrames.contains(one.getKey()));
         // A frame that is too large always exceeds this limit.
         return heavy.values().stream().mapToLong(Long::longValue).sum() < TOTAL_BYTES_MIN
                 ? Map.of()

@@ -67,9 +67,6 @@ public final class Stream implements FileIo.Ends {
     /** The latest commit of a shared log. */
     private FrameRun run;
 
-    /** For the thread that commits, while it adds up a group. */
-    public long groupBytes;
-
     private long entriesAcked;
     private long bytesAcked;
 

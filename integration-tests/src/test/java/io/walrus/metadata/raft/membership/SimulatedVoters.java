@@ -6,12 +6,13 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 
 /** Chooses the voters of a simulated cluster with the real {@link VoterPlan}. */
 public final class SimulatedVoters {
 
-    private static final long LOST_MILLIS = 60_000;
+    private static final long LOST_MILLIS = TimeUnit.NANOSECONDS.toMillis(Voters.LOST_NANOS);
 
     private final Set<Integer> voters = new TreeSet<>();
     private final Map<Integer, Long> availableMillis = new HashMap<>();

@@ -396,15 +396,9 @@ public final class Groups implements MaintainedPart {
         /** The group of a deleted topic has nothing to store. */
         @Override
         public CompletionStage<?> end(TopicMetadata own, InTransaction.Marker marker) {
-            long topicId = GroupTopic.of(own.name()).orElseThrow().topicId();
             return terms.loaded(own.name())
                     .map(group -> group.group().topic())
-                    .or(
-                            () ->
-                                    metadata.view().topics().values().stream()
-                                            .filter(topic -> topic.id() == topicId)
-                                            .findFirst()
-                                            .map(StoredTopic::of))
+                    .or(() -> metadata.view().topicOfGroup(own.name()).map(StoredTopic::of))
                     .map(
                             topic ->
                                     coordinator(own, topic)

@@ -13,7 +13,6 @@ public final class ObservedEngine implements WalObserver {
     private final StorageObserver observer;
     private final DiskWatch disk;
     private final Optional<SyncTimes> syncs;
-    private final Saturation saturation;
     private final LongConsumer writtenBytes;
     private final LongAdder appendedBytes = new LongAdder();
 
@@ -24,9 +23,7 @@ public final class ObservedEngine implements WalObserver {
             StorageObserver observer,
             DiskWatch disk,
             Optional<SyncTimes> syncs,
-            Saturation saturation,
             LongConsumer writtenBytes) {
-        this.saturation = saturation;
         this.disk = disk;
         this.syncs = syncs;
         this.observer = observer;
@@ -38,7 +35,6 @@ public final class ObservedEngine implements WalObserver {
         disk.writing();
         if (syncs.isPresent()) {
             syncs.get().written(bytes);
-            saturation.written(bytes);
         }
         writtenBytes.accept(bytes);
         if (topic.startsWith(SegmentStreams.WRITTEN_PREFIX)) {
@@ -55,7 +51,6 @@ public final class ObservedEngine implements WalObserver {
     public void synced(long nanos) {
         disk.synced(nanos);
         syncs.ifPresent(times -> times.synced(nanos));
-        saturation.synced(nanos);
         observer.synced(nanos);
     }
 

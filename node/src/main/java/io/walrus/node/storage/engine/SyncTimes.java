@@ -35,6 +35,11 @@ public final class SyncTimes {
     /** A disk that accepts this much is busy, and its load would slow any other node down too. */
     public static final long BUSY_BYTES_PER_MILLI = 32 << 10;
 
+    /** An idle network volume syncs faster than this. */
+    private static final long SATURATED_MILLIS_MIN = 3;
+
+    private static final double SATURATED_SHARE_MIN = 0.75;
+
     private final LongSupplier clockNanos;
     private final Supplier<CompletionStage<Duration>> log;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -43,6 +48,8 @@ public final class SyncTimes {
     private long periodStartNanos;
     private long periodSyncNanos;
     private int periodSyncs;
+    private long periodCopiedBytes;
+    private boolean wasSaturated;
     private long slowMillis;
     private long lastSyncNanos;
     private long lastUseNanos;
@@ -112,6 +119,19 @@ public final class SyncTimes {
         }
     }
 
+    /**
+     * Whether the appends of the last period wrote much, and nearly always kept a long sync
+     * running.
+     */
+    synchronized boolean isSaturated() {
+        return wasSaturated && clockNanos.getAsLong() - periodStartNanos < 2 * PERIOD_NANOS;
+    }
+
+    /** Reports that some of the written bytes were not appends. */
+    synchronized void copied(long bytes) {
+        periodCopiedBytes += bytes;
+    }
+
     void written(long bytes) {
         periodBytes.add(bytes);
     }
@@ -151,7 +171,13 @@ public final class SyncTimes {
     private void endPeriod(long nowNanos) {
         long meanMillis = TimeUnit.NANOSECONDS.toMillis(periodSyncNanos / periodSyncs);
         long periodMillis = TimeUnit.NANOSECONDS.toMillis(nowNanos - periodStartNanos);
-        boolean isBusy = periodBytes.sumThenReset() / periodMillis >= BUSY_BYTES_PER_MILLI;
+        long bytes = periodBytes.sumThenReset();
+        wasSaturated =
+                (bytes - periodCopiedBytes) / periodMillis >= BUSY_BYTES_PER_MILLI
+                        && meanMillis >= SATURATED_MILLIS_MIN
+                        && periodSyncNanos >= SATURATED_SHARE_MIN * (nowNanos - periodStartNanos);
+        periodCopiedBytes = 0;
+        boolean isBusy = bytes / periodMillis >= BUSY_BYTES_PER_MILLI;
         slowMillis = isBusy || meanMillis < SLOW_MILLIS ? 0 : slowMillis + meanMillis;
         if (isBusy && meanMillis >= SLOW_MILLIS) {
             samplesMillis.clear();

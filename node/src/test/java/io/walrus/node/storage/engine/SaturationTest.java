@@ -3,6 +3,7 @@ package io.walrus.node.storage.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.task.ManualScheduler;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -13,7 +14,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class SaturationTest {
 
     private final ManualScheduler scheduler = new ManualScheduler();
-    private final Saturation disk = new Saturation(scheduler);
+    private final SyncTimes syncs = new SyncTimes(scheduler::nanoTime, CompletableFuture::new);
+    private final Saturation disk = new Saturation(scheduler, syncs);
 
     @ParameterizedTest
     @CsvSource({"100, 10, 0, true", "100, 1, 0, false", "100, 10, 10, false", "1, 10, 0, false"})
@@ -54,7 +56,7 @@ final class SaturationTest {
 
     private void commit(long bytes, int syncMillis) {
         scheduler.advance(syncMillis);
-        disk.synced(TimeUnit.MILLISECONDS.toNanos(syncMillis));
-        disk.written(bytes);
+        syncs.synced(TimeUnit.MILLISECONDS.toNanos(syncMillis));
+        syncs.written(bytes);
     }
 }

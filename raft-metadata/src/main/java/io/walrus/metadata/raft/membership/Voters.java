@@ -37,7 +37,7 @@ public final class Voters {
     static final long CAUGHT_UP_ENTRIES = 100;
 
     /** A restart takes less time than this, so it does not cost a member its vote. */
-    private static final long LOST_NANOS = Duration.ofMinutes(1).toNanos();
+    static final long LOST_NANOS = Duration.ofMinutes(1).toNanos();
 
     /** A new leader waits for this many heartbeats, to learn who is up. So does a failed change. */
     private static final int PAUSE_TICKS = 10;
