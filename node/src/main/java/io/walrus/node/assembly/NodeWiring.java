@@ -245,7 +245,6 @@ public final class NodeWiring {
     }
 
     private Future<Void> openStorage() {
-        MachineSize machine = MachineSize.ofThisJvm();
         store =
                 new SegmentStore(
                         new StorageOptions(
@@ -253,9 +252,9 @@ public final class NodeWiring {
                                 OptionRules.parseFsync(options.fsync()),
                                 options.segmentEntriesMax(),
                                 options.segmentBytesMax(),
-                                machine.storageWorkers(options.storageWorkers()),
+                                options.storageWorkers(),
                                 OptionRules.parseStorage(options.storage()),
-                                PackOptions.at(machine.compressionRate(options.compressionRate()))),
+                                PackOptions.at(options.compressionRate())),
                         leasedWrites,
                         segment -> console.timed(plane.rollOver(segment)),
                         console.storageObserver(),
@@ -273,7 +272,7 @@ public final class NodeWiring {
                 new StorageVerticle(
                         store,
                         "walrus-storage-" + options.nodeId() + "-" + System.identityHashCode(this),
-                        machine.storageWorkers(options.storageWorkers()),
+                        options.storageWorkers(),
                         FileBudget.of(options.connectionsMax()).logFiles());
         return parts.deploy(
                         outOfMemory.watched(verticle),

@@ -86,7 +86,10 @@ public final class DoctorCommand implements Callable<Integer> {
             settings.checkProcessSettings();
             options =
                     settings.options(
-                            null, OptionFlags.given(Objects.requireNonNull(spec)), report::warning);
+                            NodeOptions.DEFAULTS,
+                            null,
+                            OptionFlags.given(Objects.requireNonNull(spec)),
+                            report::warning);
         } catch (IllegalArgumentException | IOException badOption) {
             err.println("walrus doctor: " + badOption.getMessage());
             return 2;

@@ -105,7 +105,8 @@ class NodeCommand implements Callable<Integer> {
     /** The options with the configuration file and the flags of a subcommand, which win. */
     NodeOptions optionsWith(@Nullable Path otherConfig, OptionValues otherFlags)
             throws IOException {
-        return settings.options(otherConfig, flags().replacedBy(otherFlags), this::report);
+        return settings.options(
+                NodeOptions.DEFAULTS, otherConfig, flags().replacedBy(otherFlags), this::report);
     }
 
     /** Reports each reason why the node cannot start. */
@@ -150,7 +151,12 @@ class NodeCommand implements Callable<Integer> {
         }
         NodeOptions options;
         try {
-            options = options();
+            options =
+                    settings.options(
+                            NodeOptions.DEFAULTS.with(MachineSize.ofThisJvm().defaults()::applyTo),
+                            null,
+                            flags(),
+                            this::report);
             NativeLibraries.fallBackTo(options.directory());
         } catch (IOException | RuntimeException badOption) {
             if (mayLoadEpoll.isDone()) {

@@ -101,7 +101,11 @@ final class NodeSettings {
      * @param warnings takes a line for each setting that may not do what its author meant
      * @throws IllegalArgumentException if an option is invalid
      */
-    NodeOptions options(@Nullable Path otherConfig, OptionValues flags, Consumer<String> warnings)
+    NodeOptions options(
+            NodeOptions defaults,
+            @Nullable Path otherConfig,
+            OptionValues flags,
+            Consumer<String> warnings)
             throws IOException {
         OptionVariables.warnings(environment, otherVariables()).forEach(warnings);
         Path given = otherConfig != null ? otherConfig : config;
@@ -112,8 +116,7 @@ final class NodeSettings {
         OptionValues paths = fromFile.paths().without(others.values().keySet());
         NodeOptions options =
                 fromFile.with(
-                        paths.replacedBy(others).withExpandedPaths(environment),
-                        NodeOptions.DEFAULTS::with);
+                        paths.replacedBy(others).withExpandedPaths(environment), defaults::with);
         if (file != null) {
             warnOfRelativePaths(file, paths.withExpandedPaths(environment), warnings);
         }

@@ -1,5 +1,7 @@
 package io.walrus.node.options;
 
+import java.util.Map;
+
 /**
  * Derives the sizes of a node's pools from the number of processors.
  *
@@ -52,20 +54,12 @@ public record MachineSize(int processors, int eventLoopsWanted) {
         return Math.max(REPLICA_CONNECTIONS_MIN, Math.min(REPLICA_CONNECTIONS_MAX, eventLoops()));
     }
 
-    /** Scales the option if it has its default. */
-    public int storageWorkers(int given) {
-        return isDefault(NodeOption.STORAGE_WORKERS, given)
-                ? Math.max(given, processors / 2)
-                : given;
-    }
-
-    /** Likewise. */
-    public long compressionRate(long given) {
-        int factor = Math.max(1, Math.min(RATE_FACTOR_MAX, processors / PROCESSORS_PER_RATE));
-        return isDefault(NodeOption.COMPRESSION_RATE, given) ? factor * given : given;
-    }
-
-    private static boolean isDefault(NodeOption option, long value) {
-        return ((Number) option.byDefault()).longValue() == value;
+    /** Returns the defaults of a node that has the machine to itself, unlike an embedded one. */
+    public OptionValues defaults() {
+        int workers = Math.max((int) NodeOption.STORAGE_WORKERS.byDefault(), processors / 2);
+        int rateFactor = Math.max(1, Math.min(RATE_FACTOR_MAX, processors / PROCESSORS_PER_RATE));
+        long rate = rateFactor * (long) NodeOption.COMPRESSION_RATE.byDefault();
+        return OptionValues.of(
+                Map.of(NodeOption.STORAGE_WORKERS, workers, NodeOption.COMPRESSION_RATE, rate));
     }
 }

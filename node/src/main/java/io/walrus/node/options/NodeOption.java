@@ -281,7 +281,7 @@ public enum NodeOption {
                             32L << 20,
                             "Maximum amount of sealed data per second that this node compresses, or"
                                     + " eight times as much while nothing is appended; 0 turns"
-                                    + " compression off. The default is for every eight processors, up to 32")
+                                    + " compression off. A standalone node has the default for every eight processors, up to 32")
                     .range(
                             "compression rate",
                             0,
@@ -379,7 +379,7 @@ public enum NodeOption {
             row(
                     Kind.NUMBER,
                     4,
-                    "Number of threads in the storage pool; at the default, at least half the processors"));
+                    "Number of threads in the storage pool; a standalone node defaults to at least half the processors"));
 
     /** What a value is; numbers are of the default's type. */
     public enum Kind {

@@ -3,6 +3,7 @@ package io.walrus.node.options;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.node.NodeOptions;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,18 +19,29 @@ final class MachineSizeTest {
 
         assertThat(machine.eventLoops()).isEqualTo(loops);
         assertThat(machine.replicaConnections()).isEqualTo(connections);
-        assertThat(machine.storageWorkers(NodeOptions.DEFAULTS.storageWorkers()))
-                .isEqualTo(workers);
-        assertThat(machine.compressionRate(NodeOptions.DEFAULTS.compressionRate()))
-                .isEqualTo(mibPerSecond << 20);
+        assertThat(defaultsOf(machine).storageWorkers()).isEqualTo(workers);
+        assertThat(defaultsOf(machine).compressionRate()).isEqualTo(mibPerSecond << 20);
     }
 
     @Test
-    void otherValuesStayAsTheyWereSet() {
+    void valuesStayAsTheyWereSetEvenIfTheyAreTheDefaultsOfASmallMachine() {
         var machine = new MachineSize(64, MachineSize.parseEventLoops("loops", " 3 "));
 
         assertThat(machine.eventLoops()).isEqualTo(3);
-        assertThat(machine.storageWorkers(2)).isEqualTo(2);
-        assertThat(machine.compressionRate(1_000_000)).isEqualTo(1_000_000);
+        NodeOptions set =
+                defaultsOf(machine)
+                        .with(
+                                OptionValues.ofEnvironment(
+                                                Map.of(
+                                                        "WALRUS_STORAGE_WORKERS",
+                                                        "4",
+                                                        "WALRUS_COMPRESSION_RATE",
+                                                        "32MiB"))
+                                        ::applyTo);
+        assertThat(set).isEqualTo(NodeOptions.DEFAULTS);
+    }
+
+    private static NodeOptions defaultsOf(MachineSize machine) {
+        return NodeOptions.DEFAULTS.with(machine.defaults()::applyTo);
     }
 }
