@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Collects the records of one key from one partition, with one request after the other.
  *
- * <p>If the first request does not reach the end, the read looks that end up and stops there, since
+ * <p>If the first requests do not reach the end, the read looks that end up and stops there, since
  * it might never catch up with the writers.
  */
 final class KeyRead {
@@ -31,6 +31,9 @@ final class KeyRead {
 
     /** The approximate size of the objects that hold an entry, or one of its headers. */
     private static final int OVERHEAD_BYTES = 256;
+
+    /** A key needs about one page for each segment in which it has records. */
+    private static final int PAGES_WITHOUT_END = 16;
 
     private static final long UNKNOWN_END = Long.MAX_VALUE;
 
@@ -45,6 +48,7 @@ final class KeyRead {
     private long topicId;
     private long end = UNKNOWN_END;
     private long bytes;
+    private int pages;
 
     KeyRead(VerbClient client, Context context, String name, Buffer key, long fromOffset) {
         this.client = client;
@@ -150,7 +154,7 @@ final class KeyRead {
     }
 
     private Future<Long> findEnd() {
-        return end != UNKNOWN_END
+        return end != UNKNOWN_END || ++pages < PAGES_WITHOUT_END
                 ? Future.succeededFuture(end)
                 : RetryPolicy.REPEATABLE
                         .retry(context.owner(), () -> client.offsets(partition.name()))

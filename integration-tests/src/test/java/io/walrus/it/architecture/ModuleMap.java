@@ -92,7 +92,8 @@ final class ModuleMap {
             node.storage.copy       : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
             node.storage.write      : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
             node.storage.read       : internal internal.store metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.remote node.storage.write node.task protocol wal
-            node.storage            : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.read node.storage.remote node.storage.write node.task protocol wal
+            node.storage.keys       : metadata node.storage.engine node.storage.format node.storage.packed node.task wal
+            node.storage            : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.keys node.storage.packed node.storage.producer node.storage.read node.storage.remote node.storage.write node.task protocol wal
             node.peer               : client metadata metadata.raft.transport node.task protocol report
             node.peer.probe         : metadata metadata.lease node.peer node.storage.* node.task protocol report
             node.segment            : internal.wire metadata metadata.lease node.storage.* node.task protocol report wal

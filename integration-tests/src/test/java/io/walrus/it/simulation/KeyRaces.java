@@ -38,12 +38,14 @@ final class KeyRaces {
     private final Clients clients;
     private final Timeline time;
     private final List<Attempt> attempts = new ArrayList<>();
+    private final KeyLoads loads;
     private long knownEnd;
     private long numbers;
 
     KeyRaces(Clients clients) {
         this.clients = clients;
         this.time = clients.time;
+        this.loads = new KeyLoads(clients, TOPIC);
     }
 
     /** Returns an APPENDZ, which the leader stores whole like the batch of a Kafka producer. */
@@ -59,6 +61,7 @@ final class KeyRaces {
     /** The writers have read up to the known end, to an earlier offset, or beyond it. */
     Future<?> race() {
         return Future.all(
+                loads.load("key" + time.between(1, 4)),
                 writeIfUnchanged(knownEnd),
                 writeIfUnchanged(knownEnd),
                 writeIfUnchanged(Math.max(0, knownEnd + 3 - time.between(0, 12))));
@@ -118,6 +121,7 @@ final class KeyRaces {
         for (var entry : new TopicClients(clients, TOPIC).readAll(clients.cluster.anyMachine())) {
             log.put(offsetOf((int) entry.place().segment(), entry.place().offset()), entry.value());
         }
+        loads.check(Backups.read(clients, TOPIC).values());
         int winsPastOtherKeys = 0;
         for (Attempt attempt : attempts) {
             if (attempt.verdict().reply() instanceof Reply.Place place) {

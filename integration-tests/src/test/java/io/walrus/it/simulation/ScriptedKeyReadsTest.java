@@ -61,13 +61,13 @@ final class ScriptedKeyReadsTest {
                     roll(script);
                     script.append(List.of("a"));
                     put(script, "a", "");
+                    KeyPage first = KeyPage.of(script.clients.insist(read(0, 1)));
+                    assertThat(first.nextOffset()).isEqualTo(1);
+                    assertThat(first.scannedBytes()).isPositive();
 
                     assertHistory(script, "1, 4, end 6");
                     assertThat(script.cluster.serving())
                             .allMatch(node -> node.peerRequests(Verb.READX, Verb.READZ) == 0);
-                    KeyPage first = KeyPage.of(script.clients.insist(read(0, 1)));
-                    assertThat(first.nextOffset()).isEqualTo(1);
-                    assertThat(first.scannedBytes()).isPositive();
 
                     script.cluster
                             .serving()

@@ -72,6 +72,7 @@ final class SharedTopic {
     private final Clients clients;
     private final Timeline time;
     private final Features features;
+    private final KeyLoads loads;
 
     /** The place of the first value of each acknowledged append. */
     private final Map<String, CursorPosition> places = new TreeMap<>();
@@ -86,6 +87,7 @@ final class SharedTopic {
         this.clients = clients;
         this.time = clients.time;
         this.features = features;
+        this.loads = new KeyLoads(clients, TOPIC + "@0");
         this.checker = new TransactionChecker(time, clients.cluster.setup.mayLoseWrites());
         this.sizes = new StoredSizes(time);
     }
@@ -102,6 +104,13 @@ final class SharedTopic {
         clients.repeat(1_000, this::configure);
         clients.repeat(1_500, this::append);
         clients.repeat(3_000, this::roll);
+        clients.repeat(
+                2_000,
+                () ->
+                        loads.load(
+                                places.isEmpty()
+                                        ? "absent"
+                                        : time.oneOf(List.copyOf(places.keySet()))));
         clients.repeat(500, this::sampleSizes);
     }
 
@@ -220,6 +229,11 @@ final class SharedTopic {
         Map<String, Found> found = read(clients, TOPIC);
         compare("the topic", found, original.keySet());
         original = found;
+        loads.check(
+                found.values().stream()
+                        .filter(one -> one.partition() == 0)
+                        .map(Found::stored)
+                        .toList());
         compare("the topic", found, checker.committed());
         places.forEach(
                 (value, place) ->

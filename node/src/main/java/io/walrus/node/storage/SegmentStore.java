@@ -26,6 +26,7 @@ import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.keys.KeyIndex;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.StoredLog;
@@ -112,6 +113,7 @@ public final class SegmentStore {
     private ReplicaStore replicas;
     private SegmentSizes sizes;
     private SegmentReads reads;
+    private KeyIndex keys;
     private volatile RemoteReads remoteReads;
     private SetAsideCopies setAside;
     private ScrubStore scrubs;
@@ -232,6 +234,12 @@ public final class SegmentStore {
                         options.readsMemory(),
                         new WarmRanges(scheduler::nanoTime),
                         damaged);
+        this.keys =
+                new KeyIndex(
+                        wal,
+                        packed.descriptions().cache(),
+                        options.packing().blockBytes(),
+                        new KeyIndex.Disk(workers, disk::fault, saturation));
         this.sizes = new SegmentSizes(wal, stored, replicas);
         this.scrubs = new ScrubStore(wal, packed, replicas);
         this.setAside = new SetAsideCopies(wal, stored, this);
@@ -293,6 +301,10 @@ public final class SegmentStore {
 
     public RemoteStore remote() {
         return remote;
+    }
+
+    public KeyIndex keys() {
+        return keys;
     }
 
     public SegmentReads reads() {

@@ -25,6 +25,7 @@ import io.walrus.node.segment.read.SegmentReader;
 import io.walrus.node.storage.format.ProducerSequence;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.keys.KeyIndex;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.storage.read.CopyReads;
 import io.walrus.node.storage.read.ReadResult;
@@ -53,6 +54,7 @@ public final class ReadHandlers implements VerbTable.Feature {
 
     private final MetadataService metadata;
     private final SegmentReads stored;
+    private final KeyIndex keys;
     private final SegmentReader segments;
     private final SegmentDumps dumps;
     private final RoutedReads reads;
@@ -60,11 +62,13 @@ public final class ReadHandlers implements VerbTable.Feature {
     public ReadHandlers(
             MetadataService metadata,
             SegmentReads stored,
+            KeyIndex keys,
             SegmentReader segments,
             SegmentDumps dumps,
             RoutedReads reads) {
         this.metadata = metadata;
         this.stored = stored;
+        this.keys = keys;
         this.segments = segments;
         this.dumps = dumps;
         this.reads = reads;
@@ -229,7 +233,8 @@ public final class ReadHandlers implements VerbTable.Feature {
     }
 
     private void readKey(TopicMetadata topic, RecordCommand.ReadKey read, Call<Reply> call) {
-        var scan = new KeyScan(segments, topic, read.key(), read.fromOffset(), read.maxBytes());
+        var scan =
+                new KeyScan(segments, keys, topic, read.key(), read.fromOffset(), read.maxBytes());
         call.completeWith(
                 scan.run(metadata.view(), call.isForwarded()).thenApply(KeyPage::toReply));
     }

@@ -412,7 +412,7 @@ public final class DataPlaneWiring {
         table.fill(
                 waits,
                 losses,
-                new ReadHandlers(metadata, store.reads(), reads, dumps, routedReads),
+                new ReadHandlers(metadata, store.reads(), store.keys(), reads, dumps, routedReads),
                 new OffsetHandlers(offsets),
                 new SharedCursorHandlers(cursors, new CursorSkip(metadata, cursors, reads, bounds)),
                 new NamedCursorHandlers(named, delegations),
@@ -473,6 +473,7 @@ public final class DataPlaneWiring {
         maintenance.add(cursors);
         maintenance.add(rollover);
         maintenance.add(removed);
+        maintenance.add(store.keys());
         maintenance.add(transfer);
         maintenance.add(links);
         maintenance.add(drain);

@@ -1,26 +1,45 @@
 package io.walrus.node.segment.read;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.format.EntryHeader;
+import io.walrus.node.storage.format.RecordKeyHash;
+import io.walrus.node.storage.keys.ScannedKeys;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** Takes entries until it has scanned its budget, and copies only those with one record key. */
+/**
+ * Takes the entries of some ranges until it has scanned its budget, and copies only those with one
+ * record key.
+ */
 final class KeyFilter implements RecordSink {
 
     /** A reply is no longer than that of an ordinary reader. */
     private static final int MATCHED_BYTES_MAX = 256 << 10;
 
+    /** Limits the memory for the keys of one read. */
+    private static final int READ_ENTRIES_MAX = 16_384;
+
     private final ByteBuffer key;
     private final int scannedBytesMax;
     private final EntryCollector matches;
     private long scannedBytes;
-    private long lastMatch;
+    private boolean isFull;
+
+    /** The segment number in the places of all matches, or 0 before the first. */
+    private int matchedSegment;
+
+    private SegmentMetadata segment;
+    private long base;
+    private long rangeEnd;
+    private int entriesMax;
+    private @Nullable ScannedKeys seen;
 
     KeyFilter(TopicMetadata topic, Buffer key, int scannedBytesMax) {
         this.key = ByteBuffer.wrap(key.getBytes());
@@ -29,26 +48,64 @@ final class KeyFilter implements RecordSink {
         this.matches =
                 EntryCollector.of(EntryForm.PLACED, Command.BATCH_ENTRIES_MAX, bytesMax)
                         .placedIn(topic);
+        this.segment = topic.firstSegment();
+    }
+
+    long keyHash() {
+        return RecordKeyHash.of(key, 0, key.limit());
+    }
+
+    /**
+     * Prepares for a read of the topic offsets {@code [from, end)}.
+     *
+     * @param keys collects all keys of a range that the index lacks
+     */
+    void startRange(SegmentMetadata holder, long from, long end, @Nullable ScannedKeys keys) {
+        segment = holder;
+        base = holder.baseOffset().orElse(0);
+        rangeEnd = end;
+        entriesMax = (int) Math.min(READ_ENTRIES_MAX, end - from);
+        seen = keys;
     }
 
     @Override
-    public void startSegment(SegmentMetadata segment) {
-        matches.startSegment(segment);
+    public void startSegment(SegmentMetadata current) {
+        matches.startSegment(current);
     }
 
     @Override
     public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
-        if (bytesWanted() == 0) {
+        if (isFull || base + offset >= rangeEnd) {
             return false;
         }
-        if (hasKey(offset, stored)) {
-            if (!matches.offer(offset, appendedMillis, stored)) {
+        int body = EntryHeader.bodyStart(offset, stored);
+        if (EntryHeader.isRecord(stored) && (stored.get(body) & RecordFormat.KEY) != 0) {
+            int start = RecordFormat.keyStart(stored, body);
+            int end = RecordFormat.keyEnd(stored, body);
+            if (isKey(stored, start, end) && !tryCopy(offset, appendedMillis, stored)) {
+                isFull = true;
                 return false;
             }
-            lastMatch = offset;
+            if (seen != null) {
+                seen.addKey(RecordKeyHash.of(stored, start, end), base + offset);
+            }
+        }
+        if (seen != null) {
+            seen.addBytes(stored.remaining());
         }
         scannedBytes += stored.remaining();
+        isFull = bytesWanted() == 0;
         return true;
+    }
+
+    @Override
+    public int entriesMax() {
+        return entriesMax;
+    }
+
+    @Override
+    public boolean wantsReadAhead() {
+        return seen != null;
     }
 
     @Override
@@ -61,22 +118,33 @@ final class KeyFilter implements RecordSink {
         return matches.entries();
     }
 
-    /** The offset of the last match in the stored segment, or 0 if there is none. */
-    long lastMatch() {
-        return lastMatch;
+    int matchedSegment() {
+        return matchedSegment;
+    }
+
+    /** Whether a record at this place could join the matches. */
+    boolean mayMatchAt(CursorPosition place) {
+        return matchedSegment == 0 || matchedSegment == place.segment();
+    }
+
+    boolean isFull() {
+        return isFull;
     }
 
     long scannedBytes() {
         return scannedBytes;
     }
 
-    private boolean hasKey(long offset, ByteBuffer stored) {
-        int body = EntryHeader.bodyStart(offset, stored);
-        if (!EntryHeader.isRecord(stored) || (stored.get(body) & RecordFormat.KEY) == 0) {
+    private boolean isKey(ByteBuffer stored, int start, int end) {
+        return end - start == key.remaining() && stored.slice(start, end - start).equals(key);
+    }
+
+    private boolean tryCopy(long offset, long appendedMillis, ByteBuffer stored) {
+        CursorPosition place = segment.placeOf(offset);
+        if (!mayMatchAt(place) || !matches.offer(offset, appendedMillis, stored)) {
             return false;
         }
-        int start = RecordFormat.keyStart(stored, body);
-        int length = RecordFormat.keyEnd(stored, body) - start;
-        return length == key.remaining() && stored.slice(start, length).equals(key);
+        matchedSegment = place.segment();
+        return true;
     }
 }

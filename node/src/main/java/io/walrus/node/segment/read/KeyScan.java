@@ -10,32 +10,60 @@ import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.keys.Candidates;
+import io.walrus.node.storage.keys.KeyIndex;
+import io.walrus.node.storage.keys.ScannedKeys;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
+import io.walrus.node.task.Failures;
+import io.walrus.node.task.Stages;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to find a key's records in a part of one segment. There is no index.
+ * One attempt to find a page of a key's records. It reads the offsets that the {@link KeyIndex}
+ * proposes, and scans the ranges that the index lacks.
  *
- * <p>A node that holds the segment scans it, so that only the matches cross the network. If that
- * node fails or is too old, this one filters an ordinary read. A page never crosses the end of a
- * segment, so the request that starts there reports whatever was lost there. Nothing blocks.
+ * <p>A node that holds the first segment does the work, so that only the matches cross the network.
+ * If that node fails or is too old, this one filters ordinary reads. A page ends before a loss, so
+ * the request that starts there reports it. Nothing blocks.
  */
 public final class KeyScan {
+    /** Each read may have to decompress a block. */
+    private static final int READS_MAX = 128;
+
+    private static final CompletionStage<Boolean> PAGE_ENDS =
+            CompletableFuture.completedStage(false);
 
     private final SegmentReader segments;
+    private final KeyIndex index;
     private final TopicMetadata topic;
     private final Buffer key;
     private final int bytesMax;
     private final long from;
-    private final SegmentMetadata segment;
-    private final StoredSegment stored;
-    private final long base;
+    private final SegmentMetadata first;
+    private final KeyFilter filter;
+
+    /** The page has all of the key's records before this topic offset. */
+    private long next;
+
+    private SegmentMetadata segment;
+    private Candidates candidates = Candidates.UNKNOWN;
+    private int confirmedSegment;
+    private int reads;
+    private boolean isAtEnd;
+
+    /**
+     * Where this attempt last waited for the scan of another. A short scan adds nothing to the
+     * index.
+     */
+    private long awaitedOffset = -1;
 
     public KeyScan(
             SegmentReader segments,
+            KeyIndex index,
             TopicMetadata topic,
             Buffer key,
             long fromOffset,
@@ -45,9 +73,11 @@ public final class KeyScan {
         this.key = key;
         this.bytesMax = Math.min(bytesMax, KeyPage.SCANNED_BYTES_MAX);
         this.from = topic.afterRemovedHoles(fromOffset);
-        this.segment = TopicOffsets.segmentAt(topic, from);
-        this.stored = StoredSegment.of(topic, segment.number());
-        this.base = segment.baseOffset().orElse(0);
+        this.index = index;
+        this.first = TopicOffsets.segmentAt(topic, from);
+        this.filter = new KeyFilter(topic, key, this.bytesMax);
+        this.next = from;
+        this.segment = first;
     }
 
     public CompletionStage<KeyPage> run(ClusterMetadata view, boolean isForwarded) {
@@ -61,36 +91,130 @@ public final class KeyScan {
             return skipTo(segment.endOffset().orElseThrow(), Gap.LOST);
         }
         var question = PeerQuestion.readKey(topic.name(), from, bytesMax, key);
-        return isForwarded ? scan(true) : segments.delegate(stored, question, () -> scan(false));
+        return isForwarded ? scan(true) : segments.delegate(stored(), question, () -> scan(false));
     }
 
-    private CompletionStage<KeyPage> skipTo(long next, Gap gap) {
+    private CompletionStage<KeyPage> skipTo(long offset, Gap gap) {
         return CompletableFuture.completedStage(
-                new KeyPage(topic.id(), segment.number(), List.of(), next, 0, false, gap));
+                new KeyPage(topic.id(), segment.number(), List.of(), offset, 0, false, gap));
     }
 
     private CompletionStage<KeyPage> scan(boolean isForwarded) {
-        var filter = new KeyFilter(topic, key, bytesMax);
-        return segments.confirm(topic, segment.placeOf(from - base))
-                .thenCompose(confirmed -> segments.read(stored, from - base, isForwarded, filter))
-                .thenApply(result -> pageOf(filter, result))
+        Gap gap = followsLostTail() ? Gap.LOST : Gap.NONE;
+        return Stages.repeat(() -> takeStep(isForwarded))
+                .exceptionallyCompose(this::keepProgress)
+                .thenApply(ended -> page(gap))
                 .thenCompose(this::unlessBeyondEnd);
     }
 
-    private KeyPage pageOf(KeyFilter filter, ReadResult result) {
-        long next = base + result.next().offset();
-        boolean isAtEnd = result.stop() == Stop.END_OF_TOPIC;
-        if (result.stop() == Stop.LOST || (next <= from && !isAtEnd)) {
-            throw Reason.STALE_VIEW.refusal(stored + " has changed during the read; try again");
+    /** Completes with whether the page continues. */
+    private CompletionStage<Boolean> takeStep(boolean isForwarded) {
+        if (next >= candidates.scannedEnd()) {
+            return index.find(topic, filter.keyHash(), next, this::endOfSegmentAt)
+                    .thenApply(this::continueWith);
         }
+        long target = candidates.firstFrom(next);
+        if (!tryMoveTo(target) || (next > from && !isWorthReading(target))) {
+            return PAGE_ENDS;
+        }
+        reads++;
+        if (target < candidates.indexedEnd() || target == awaitedOffset || reads > READS_MAX) {
+            return read(target, isForwarded);
+        }
+        awaitedOffset = target;
+        return index.scanOnce(topic, target, () -> read(target, isForwarded))
+                .thenApply(
+                        continues -> continues.orElseGet(() -> continueWith(Candidates.UNKNOWN)));
+    }
+
+    private boolean continueWith(Candidates found) {
+        candidates = found;
+        return true;
+    }
+
+    /**
+     * Skips the offsets before the target. In the open segment, only a read can confirm that they
+     * still exist.
+     */
+    private boolean tryMoveTo(long target) {
+        while (segment.state() == SegmentState.SEALED) {
+            long end = segment.endOffset().orElseThrow();
+            next = Math.min(target, end);
+            if (target < end) {
+                break;
+            }
+            segment = TopicOffsets.segmentAt(topic, next);
+            if (TopicOffsets.placeOf(topic, next).isEmpty()
+                    || segment.isGivenUp()
+                    || followsLostTail()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean isWorthReading(long target) {
+        boolean isScan = target >= candidates.indexedEnd();
+        return reads < READS_MAX
+                && (isScan || filter.mayMatchAt(segment.placeOf(target - base())))
+                && (segment.number() == first.number()
+                        || segments.firstPeerFor(stored()).isEmpty());
+    }
+
+    private CompletionStage<Boolean> read(long target, boolean isForwarded) {
+        int open = segment.state() == SegmentState.OPEN ? segment.number() : 0;
+        ScannedKeys keys = target < candidates.indexedEnd() ? null : new ScannedKeys(target, open);
+        filter.startRange(segment, target, candidates.endOfReadAt(target), keys);
+        return confirmSegment(target)
+                .thenCompose(
+                        confirmed -> segments.read(stored(), target - base(), isForwarded, filter))
+                .thenApply(result -> continueAfter(target, result, keys));
+    }
+
+    private CompletionStage<?> confirmSegment(long target) {
+        if (confirmedSegment == segment.number()) {
+            return CompletableFuture.completedStage(null);
+        }
+        confirmedSegment = segment.number();
+        return segments.confirm(topic, segment.placeOf(target - base()));
+    }
+
+    private boolean continueAfter(long target, ReadResult result, @Nullable ScannedKeys keys) {
+        long reached = base() + result.next().offset();
+        isAtEnd = result.stop() == Stop.END_OF_TOPIC;
+        if (result.stop() == Stop.LOST || (reached <= target && !isAtEnd && !filter.isFull())) {
+            throw Reason.STALE_VIEW.refusal(stored() + " has changed during the read; try again");
+        }
+        next = reached;
+        if (keys != null) {
+            index.add(topic, keys, reached, isAtEnd);
+        }
+        return !isAtEnd && !filter.isFull();
+    }
+
+    /** The next request starts at the obstacle, and then waits for it or reports it. */
+    private CompletionStage<Void> keepProgress(Throwable failure) {
+        return next > from && !(Failures.causeOf(failure) instanceof Error)
+                ? CompletableFuture.completedStage(null)
+                : CompletableFuture.failedStage(failure);
+    }
+
+    private KeyPage page(Gap gap) {
+        int number = Math.max(first.number(), filter.matchedSegment());
         return new KeyPage(
-                topic.id(),
-                segment.placeOf(filter.lastMatch()).segment(),
-                filter.matches(),
-                next,
-                filter.scannedBytes(),
-                isAtEnd,
-                followsLostTail() ? Gap.LOST : Gap.NONE);
+                topic.id(), number, filter.matches(), next, filter.scannedBytes(), isAtEnd, gap);
+    }
+
+    private long endOfSegmentAt(long offset) {
+        return TopicOffsets.segmentAt(topic, offset).endOffset().orElse(Long.MAX_VALUE);
+    }
+
+    private StoredSegment stored() {
+        return StoredSegment.of(topic, segment.number());
+    }
+
+    private long base() {
+        return segment.baseOffset().orElse(0);
     }
 
     /** Entries that were given up before their segment's seal occupy no offsets. */
@@ -98,7 +222,7 @@ public final class KeyScan {
         SegmentMetadata earlier = segment;
         while ((earlier = topic.segmentBefore(earlier.number()).orElse(null)) != null
                 && earlier.number() >= topic.beginning().segment()
-                && earlier.endOffset().orElseThrow() == from) {
+                && earlier.endOffset().orElseThrow() == next) {
             if (earlier.loss() == Loss.TAIL || (earlier.isGivenUp() && earlier.isSealedEmpty())) {
                 return true;
             }
@@ -111,10 +235,10 @@ public final class KeyScan {
         if (page.nextOffset() > from || segment.state() != SegmentState.OPEN) {
             return CompletableFuture.completedStage(page);
         }
-        return segments.endOf(stored.id())
+        return segments.endOf(stored().id())
                 .thenApply(
                         count -> {
-                            TopicOffsets.requireUpToEnd(topic, from, base + count);
+                            TopicOffsets.requireUpToEnd(topic, from, base() + count);
                             return page;
                         });
     }

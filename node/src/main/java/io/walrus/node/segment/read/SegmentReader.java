@@ -300,14 +300,19 @@ public final class SegmentReader {
             StoredSegment segment,
             PeerQuestion<T> question,
             Supplier<CompletionStage<T>> otherwise) {
+        return firstPeerFor(segment)
+                .map(node -> question.ask(peers, node, segment, false))
+                .map(answer -> answer.exceptionallyCompose(failure -> otherwise.get()))
+                .orElseGet(otherwise);
+    }
+
+    /** The replica that a read would use first, if that is another node. */
+    Optional<NodeMetadata> firstPeerFor(StoredSegment segment) {
         ClusterMetadata view = metadata.view();
         return segment.knownIn(view)
                 .flatMap(known -> replicasOf(view, known).stream().findFirst())
                 .filter(first -> first != self.nodeId())
-                .flatMap(view::node)
-                .map(node -> question.ask(peers, node, segment, false))
-                .map(answer -> answer.exceptionallyCompose(failure -> otherwise.get()))
-                .orElseGet(otherwise);
+                .flatMap(view::node);
     }
 
     /**

@@ -36,6 +36,7 @@ public final class SegmentStreams {
     private static final String PACKED_PREFIX = "p.";
     private static final String DESCRIPTION_PREFIX = "d.";
     private static final String MARKER_PREFIX = "r.";
+    private static final String KEYS_PREFIX = "k.";
 
     /**
      * The marker of a cursor log names a segment that never exists, so version 0.2.0 ignores it.
@@ -63,6 +64,19 @@ public final class SegmentStreams {
     /** The stream beside a segment of generation 0 that has its summary and its index. */
     public static String descriptionOf(StoredSegment segment) {
         return DESCRIPTION_PREFIX + nameAndId(segment.topic()) + "." + segment.number();
+    }
+
+    /** A stream of a partition's key index, which is neither a segment nor ever copied. */
+    public static String keyRunOf(StoredTopic topic, long number) {
+        return KEYS_PREFIX + nameAndId(topic) + "." + number;
+    }
+
+    /** The partition whose key index a stream belongs to. */
+    public static Optional<StoredTopic> indexedIn(String stream) {
+        int dot = stream.lastIndexOf('.');
+        return stream.startsWith(KEYS_PREFIX) && dot > 2
+                ? topicIn(stream.substring(2, dot))
+                : Optional.empty();
     }
 
     public static String cursorStreamOf(StoredTopic topic) {

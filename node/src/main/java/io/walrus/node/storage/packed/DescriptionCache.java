@@ -131,8 +131,13 @@ public final class DescriptionCache {
         ticker.request();
     }
 
-    synchronized void forget(StoredSegment segment) {
+    /** Drops all items that were kept under this segment, or under what stands for it. */
+    public synchronized void forgetItemsOf(Object segment) {
         keysOf(segment).forEach(this::remove);
+    }
+
+    synchronized void forget(StoredSegment segment) {
+        forgetItemsOf(segment);
     }
 
     public synchronized void forget(Set<StoredTopic> topics) {
@@ -168,7 +173,7 @@ public final class DescriptionCache {
         return !cheap.byKey.isEmpty();
     }
 
-    private List<Key> keysOf(StoredSegment segment) {
+    private List<Key> keysOf(Object segment) {
         return List.copyOf(keysBySegment.getOrDefault(segment, List.of()));
     }
 

@@ -1,6 +1,7 @@
 package io.walrus.node.storage.write;
 
 import io.walrus.node.storage.format.BatchPayloads;
+import io.walrus.node.storage.format.RecordKeyHash;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.ProducerMemory;
 import io.walrus.protocol.RecordFormat;
@@ -98,14 +99,10 @@ final class RecentKeys {
                 : request.payloads();
     }
 
-    /** The 64-bit FNV-1a hash. */
     private static long hashOfKey(ByteBuffer record) {
-        long hash = 0xcbf29ce484222325L;
-        int end = RecordFormat.keyEnd(record, record.position());
-        for (int at = RecordFormat.keyStart(record, record.position()); at < end; at++) {
-            hash = (hash ^ (record.get(at) & 0xff)) * 0x100000001b3L;
-        }
-        return hash;
+        int at = record.position();
+        return RecordKeyHash.of(
+                record, RecordFormat.keyStart(record, at), RecordFormat.keyEnd(record, at));
     }
 
     private final class Table {

@@ -1,0 +1,88 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.KeyPage;
+import io.walrus.protocol.PlacedRead;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.StoredRecord;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Reads by key under faults. Each page must agree with an ordinary read of the final log. */
+final class KeyLoads {
+    private record Page(Buffer key, long from, long to, List<Long> offsets) {}
+
+    private final Clients clients;
+    private final String partition;
+    private final List<Page> pages = new ArrayList<>();
+
+    KeyLoads(Clients clients, String partition) {
+        this.clients = clients;
+        this.partition = partition;
+    }
+
+    /** Reads a key through one node, from the start or from where an earlier page has ended. */
+    Future<?> load(String key) {
+        Timeline time = clients.time;
+        long from = pages.isEmpty() || time.chance(0.7) ? 0 : time.oneOf(pages).to();
+        return readFrom(
+                clients.connect(), Buffer.buffer(key), from, time.oneOf(List.of(2_000, 1 << 20)));
+    }
+
+    private Future<?> readFrom(Clients.Session session, Buffer key, long from, int bytesMax) {
+        return session.send(new RecordCommand.ReadKey(partition, from, bytesMax, key))
+                .compose(
+                        reply -> {
+                            if (!(reply instanceof Reply.Batch)) {
+                                return Future.succeededFuture();
+                            }
+                            KeyPage page = KeyPage.of(reply);
+                            pages.add(new Page(key, from, page.nextOffset(), offsetsIn(page)));
+                            return page.isAtEnd()
+                                    ? Future.succeededFuture()
+                                    : readFrom(session, key, page.nextOffset(), bytesMax)
+                                            .mapEmpty();
+                        });
+    }
+
+    static List<Long> offsetsIn(KeyPage page) {
+        return page.records().stream()
+                .map(placed -> StoredRecord.decode(PlacedRead.recordOf(placed)).topicOffset())
+                .toList();
+    }
+
+    /**
+     * If the run may lose writes, only new pages count. The index must then have forgotten the lost
+     * offsets.
+     */
+    void check(Collection<StoredRecord> log) {
+        if (clients.cluster.setup.mayLoseWrites()) {
+            pages.clear();
+        }
+        List<Buffer> keys =
+                log.stream().flatMap(one -> Stream.ofNullable(one.record().key())).toList();
+        for (int left = Math.min(10, keys.size()); left > 0; left--) {
+            clients.await(load(clients.time.oneOf(keys).toString()));
+        }
+        long end = log.stream().mapToLong(StoredRecord::topicOffset).max().orElse(-1) + 1;
+        for (Page page : pages) {
+            List<Long> expected =
+                    log.stream()
+                            .filter(one -> page.key().equals(one.record().key()))
+                            .map(StoredRecord::topicOffset)
+                            .filter(offset -> page.from() <= offset && offset < page.to())
+                            .sorted()
+                            .toList();
+            assertThat(page.offsets())
+                    .as("%s of %s", page, partition)
+                    .filteredOn(offset -> offset < end)
+                    .isEqualTo(expected);
+        }
+    }
+}
