@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.TopicName;
@@ -10,28 +11,52 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the partition of an append with a condition on a key.
+ * Routes the reads of a key, and the appends with a condition on it.
  *
- * <p>An offset means nothing in another partition, and adding partitions moves keys. This class
- * therefore remembers the number of partitions under which it returned its latest offsets, and
- * routes by that number. The leader refuses the append if the topic has grown since. Thread-safe.
+ * <p>An append is routed by the number of partitions under which its offset was read, and the
+ * leader refuses it if the topic has grown since. This class remembers that number for its latest
+ * offsets, unless they {@linkplain KeyOffset contain} it. Any other offset is accepted only if the
+ * key has no record in a former partition. Thread-safe.
  */
 final class KeyConditions {
-
     private static final int OFFSETS_MAX = 10_000;
+    private static final int CHECKS_MAX = 65_536;
 
-    private record KeyOffset(String topic, int keyHash, long offset) {}
+    /** Nodes that disagree about a topic must not keep a load from ending. */
+    private static final int LAYOUTS_TRIED_MAX = 3;
+
+    private record Returned(String topic, UUID keyDigest, long offset) {
+        /** Keys may be large, and many get the same offset, so a short hash would confuse them. */
+        Returned(String topic, Buffer key, long offset) {
+            this(topic, UUID.nameUUIDFromBytes(key.getBytes()), offset);
+        }
+    }
 
     private final PartitionCounts counts;
+    private final KeyRequests reads;
+    private final KeyRequests checks;
+    private final TopicLayouts layouts = new TopicLayouts();
+
+    /** The appends that wait for a check, or have done so. */
+    private final Set<Future<?>> delayed = ConcurrentHashMap.newKeySet();
 
     /** Oldest first, and guarded by this object's lock. */
-    private final Map<KeyOffset, Integer> partitionCounts = new LinkedHashMap<>();
+    private final Map<Returned, Integer> partitionCounts = new LinkedHashMap<>();
 
-    KeyConditions(PartitionCounts counts) {
+    /**
+     * @param checks sends the requests that an append waits for, which must not wait for appends
+     */
+    KeyConditions(PartitionCounts counts, KeyRequests reads, KeyRequests checks) {
         this.counts = counts;
+        this.reads = reads;
+        this.checks = checks;
     }
 
     /** Checks the arguments of an append, and gives its key to the records that have none. */
@@ -50,12 +75,68 @@ final class KeyConditions {
         return keyed;
     }
 
-    /** Notes an offset that the caller is given for a key, which was routed by this count. */
-    synchronized void remember(String topic, Buffer key, long offset, int partitions) {
-        partitionCounts.put(new KeyOffset(topic, key.hashCode(), offset), partitions);
-        if (partitionCounts.size() > OFFSETS_MAX) {
-            partitionCounts.remove(partitionCounts.keySet().iterator().next());
-        }
+    /**
+     * Reads a key.
+     *
+     * @param count the known number of partitions, which is 1 for the name of a partition
+     */
+    Future<KeyLoad.Result> load(String topic, Buffer key, long fromOffset, int count) {
+        int countMin =
+                TopicName.hasPartition(topic)
+                        ? 1
+                        : Math.max(count, KeyOffset.decode(fromOffset).partitions());
+        Future<KeyLoad.Result> loaded =
+                countMin == 1
+                        ? new KeyRead(reads, key)
+                                .from(topic, fromOffset)
+                                .map(history -> KeyLoad.Result.ofOnePartition(history, topic))
+                        : loadPartitioned(
+                                topic,
+                                countMin,
+                                LAYOUTS_TRIED_MAX,
+                                layout -> loadIn(layout, key, fromOffset));
+        return loaded.map(
+                result -> {
+                    if (result.isSettled()
+                            && result.history().nextOffset() == result.next().offset()) {
+                        remember(topic, key, result.next());
+                    }
+                    return result;
+                });
+    }
+
+    /**
+     * The layout is confirmed beside the reads, since the key's newest records may be in a new
+     * partition.
+     */
+    private Future<KeyLoad.Result> loadPartitioned(
+            String topic,
+            int count,
+            int triesLeft,
+            Function<TopicLayout, Future<KeyLoad.Result>> load) {
+        return layouts.cached(topic, count, reads)
+                .compose(
+                        layout -> {
+                            Future<KeyLoad.Result> loaded = load.apply(layout);
+                            return layouts.confirm(layout, reads)
+                                    .compose(
+                                            isCurrent ->
+                                                    isCurrent || triesLeft == 1
+                                                            ? loaded
+                                                            : loadPartitioned(
+                                                                    topic,
+                                                                    count,
+                                                                    triesLeft - 1,
+                                                                    load));
+                        });
+    }
+
+    private Future<KeyLoad.Result> loadIn(TopicLayout layout, Buffer key, long fromOffset) {
+        var load = new KeyLoad(layout, reads, key);
+        KeyOffset from = recall(layout.topic, key, fromOffset);
+        return fromOffset <= 0
+                ? load.whole(fromOffset)
+                : load.after(from, from.offset() != fromOffset);
     }
 
     /** Sends a batch, as a {@link PartitionRouter.Append}. */
@@ -68,28 +149,108 @@ final class KeyConditions {
         if (TopicName.hasPartition(topic)) {
             return batch.appendIfUnchanged(topic, 0, sinceOffset);
         }
-        int count = known == null ? 1 : countAt(topic, key, sinceOffset, known.count());
-        String name =
-                known == null ? topic : new Partition(topic, Partitioner.ofKey(key, count)).name();
-        return batch.appendIfUnchanged(name, count, sinceOffset)
+        if (known == null) {
+            return sendTo(topic, key, new KeyOffset(sinceOffset, 1), batch);
+        }
+        if (delayed.size() >= CHECKS_MAX) {
+            return Future.failedFuture(
+                    WalrusClientException.notSent(
+                            WalrusClientException.Kind.OVERLOADED,
+                            CHECKS_MAX
+                                    + " conditional appends are already waiting for their partitions; wait for some to complete before sending more",
+                            null));
+        }
+        KeyOffset since = recall(topic, key, sinceOffset);
+        Future<Integer> routed =
+                layouts.recent(topic, Math.max(known.count(), since.partitions()), checks)
+                        .compose(layout -> countFor(layout, key, since));
+        boolean isDelayed = !routed.isComplete();
+        Future<Long> appended =
+                Contexts.onCaller(routed)
+                        .compose(
+                                count ->
+                                        sendTo(
+                                                new Partition(topic, Partitioner.ofKey(key, count))
+                                                        .name(),
+                                                key,
+                                                new KeyOffset(since.offset(), count),
+                                                batch));
+        if (isDelayed) {
+            delayed.add(appended);
+            appended.onComplete(done -> delayed.remove(appended));
+        }
+        return appended;
+    }
+
+    /** Completes once no append is still to be sent. */
+    Future<?> drain() {
+        return Future.join(List.copyOf(delayed)).otherwiseEmpty();
+    }
+
+    void forget(String topic) {
+        layouts.forget(topic);
+    }
+
+    /** A writer that may not read the topic gets the check of the current partition alone. */
+    private Future<Integer> countFor(TopicLayout layout, Buffer key, KeyOffset since) {
+        int count = layout.growth.count();
+        if (since.partitions() > 0) {
+            return Future.succeededFuture(Math.min(count, since.partitions()));
+        }
+        var load = new KeyLoad(layout, checks, key);
+        return load.isOnlyInCurrentPartition()
+                .recover(
+                        failure ->
+                                WalrusClientException.hasCode(failure, ErrorCode.FORBIDDEN)
+                                        ? Future.succeededFuture(true)
+                                        : Future.failedFuture(failure))
+                .compose(
+                        isValid ->
+                                isValid
+                                        ? Future.succeededFuture(count)
+                                        : refuse(load.partition(), since.offset()));
+    }
+
+    private Future<Integer> refuse(String partition, long offset) {
+        String why =
+                "the key may have records from before partitions were added, which offset %s does not cover; nothing was stored, so read the key again, or name %s to check only that partition"
+                        .formatted(offset, partition);
+        return checks.endOf(partition)
+                .compose(end -> Future.failedFuture(OffsetConflictException.of(why, offset, end)));
+    }
+
+    private Future<Long> sendTo(String name, Buffer key, KeyOffset since, RecordBatch batch) {
+        String topic = Partition.of(name).topic();
+        return batch.appendIfUnchanged(name, since.partitions(), since.offset())
                 .map(
                         end -> {
-                            remember(topic, key, end, count);
+                            remember(topic, key, new KeyOffset(end, since.partitions()));
                             return end;
                         })
                 .recover(failure -> afterLearningFrom(topic, failure));
     }
 
-    private synchronized int countAt(String topic, Buffer key, long offset, int current) {
-        return Math.min(
-                current,
-                partitionCounts.getOrDefault(
-                        new KeyOffset(topic, key.hashCode(), offset), current));
+    private synchronized void remember(String topic, Buffer key, KeyOffset returned) {
+        partitionCounts.put(new Returned(topic, key, returned.offset()), returned.partitions());
+        if (partitionCounts.size() > OFFSETS_MAX) {
+            partitionCounts.remove(partitionCounts.keySet().iterator().next());
+        }
+    }
+
+    private synchronized KeyOffset recall(String topic, Buffer key, long number) {
+        KeyOffset decoded = KeyOffset.decode(number);
+        return decoded.partitions() > 0
+                ? decoded
+                : new KeyOffset(
+                        number, partitionCounts.getOrDefault(new Returned(topic, key, number), 0));
     }
 
     /** The caller's next read must find the key's new partition. */
     private Future<Long> afterLearningFrom(String topic, Throwable failure) {
         counts.forgetIfDeleted(topic, failure);
+        if (WalrusClientException.hasCode(failure, ErrorCode.NO_TOPIC)) {
+            forget(topic);
+        }
         return failure instanceof OffsetConflictException conflict && conflict.hasTopicGrown()
                 ? counts.lookUp(topic).transform(counted -> Future.failedFuture(failure))
                 : Future.failedFuture(failure);

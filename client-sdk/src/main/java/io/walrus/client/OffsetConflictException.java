@@ -28,6 +28,14 @@ public final class OffsetConflictException extends WalrusClientException {
         this.actualOffset = original.actualOffset;
     }
 
+    /** Returns a conflict that the client has found itself. */
+    static OffsetConflictException of(String why, long expectedOffset, long end) {
+        return new OffsetConflictException(
+                new Reply.Err(ErrorCode.WRONG_OFFSET, ErrorToken.END.mark(end, why)),
+                expectedOffset,
+                end);
+    }
+
     @Override
     WalrusClientException withCallersStack() {
         return new OffsetConflictException(this);

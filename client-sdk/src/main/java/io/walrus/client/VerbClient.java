@@ -57,7 +57,7 @@ final class VerbClient implements WalrusClient {
     private final PartitionCounts counts =
             new PartitionCounts(this::lookUpPartitions, System::nanoTime);
 
-    private final KeyConditions conditions = new KeyConditions(counts);
+    private final KeyConditions conditions;
     private final PartitionRouter router;
     private final TransactionPool transactions;
     private final int frameBytesMax;
@@ -93,6 +93,11 @@ final class VerbClient implements WalrusClient {
         this.appends = appends;
         this.eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
         this.router = new PartitionRouter(eventLoop, counts);
+        this.conditions =
+                new KeyConditions(
+                        counts,
+                        new KeyRequests(eventLoop, this::keyReadAttempts),
+                        new KeyRequests(eventLoop, command -> attempts(command, true)));
         this.tracing = new Tracing(eventLoop, options, server);
         this.metrics = options.getMetrics();
         this.frameBytesMax = options.getFrameBytesMax();
@@ -455,27 +460,29 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<KeyHistory<Entry>> readKey(String topic, Buffer key, long fromOffset) {
-        var read = new KeyRead(this, eventLoop, topic, key, fromOffset);
-        Function<KeyHistory<Entry>, KeyHistory<Entry>> remembered =
-                history -> {
-                    conditions.remember(topic, key, history.nextOffset(), read.partitionCount());
-                    return history;
-                };
+        KeyRead.firstRequest(topic, key, fromOffset);
+        return Contexts.onCaller(loadKey(topic, key, fromOffset).map(KeyLoad.Result::history));
+    }
+
+    Future<KeyLoad.Result> loadKey(String topic, Buffer key, long fromOffset) {
         // The router has the number of partitions that appends use. They do not wait for the read.
-        Supplier<Future<KeyHistory<Entry>>> routed =
+        PartitionRouter.Append<Integer> counted =
+                known -> Future.succeededFuture(known == null ? 1 : known.count());
+        Supplier<Future<KeyLoad.Result>> routed =
                 () ->
                         watched(
                                 topic,
-                                router.send(topic, 0, false, read::partitionAmong)
-                                        .compose(read::start)
-                                        .map(remembered));
-        return Contexts.onCaller(
-                routed.get()
-                        .recover(
-                                failure ->
-                                        counts.learnFrom(topic, failure)
-                                                ? routed.get()
-                                                : Future.failedFuture(failure)));
+                                router.send(topic, 0, false, counted)
+                                        .compose(
+                                                count ->
+                                                        conditions.load(
+                                                                topic, key, fromOffset, count)));
+        return routed.get()
+                .recover(
+                        failure ->
+                                counts.learnFrom(topic, failure)
+                                        ? routed.get()
+                                        : Future.failedFuture(failure));
     }
 
     Future<FoundEntries> readFrom(String topic, Place from, int bytesMax) {
@@ -626,7 +633,9 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Void> delete(String topic) {
-        return done(new Command.Delete(topic)).andThen(answer -> counts.forget(topic));
+        return done(new Command.Delete(topic))
+                .andThen(answer -> counts.forget(topic))
+                .andThen(answer -> conditions.forget(topic));
     }
 
     @Override
@@ -705,6 +714,7 @@ final class VerbClient implements WalrusClient {
             return inProcess.drain().eventually(router::close).eventually(transport::close);
         }
         return router.close()
+                .compose(routed -> conditions.drain())
                 .compose(
                         drained ->
                                 appends == null
@@ -750,7 +760,7 @@ final class VerbClient implements WalrusClient {
      * never overlaps a connection's reads and appends, so writers that alternate them would share
      * no syncs.
      */
-    Supplier<Future<Reply>> keyReadAttempts(Command command) {
+    private Supplier<Future<Reply>> keyReadAttempts(Command command) {
         return attempts(command, appends != null && appends.hasPendingKeyConditions());
     }
 
@@ -769,8 +779,7 @@ final class VerbClient implements WalrusClient {
         return read(transport.send(command), command, read);
     }
 
-    private static <T> Future<T> read(
-            Future<Reply> answer, Command command, Function<Reply, T> read) {
+    static <T> Future<T> read(Future<Reply> answer, Command command, Function<Reply, T> read) {
         return answer.map(
                 reply -> {
                     try {

@@ -561,18 +561,19 @@ public interface WalrusClient {
      * Reads the committed records that have a record key, from a topic offset up to the end of the
      * key's partition, or up to its oldest open transaction. No cursor moves.
      *
-     * <p>The nodes have no index of keys. They scan that range and send only the matches, so the
-     * time and the quota that a call uses grow with the range. Each step is retried as {@link
-     * RetryPolicy#REPEATABLE} describes.
+     * <p>The first read of a range scans it, which counts towards the quota. The node then has an
+     * index of all keys in it, so later reads cost only what their own key has. Each step is
+     * retried as {@link RetryPolicy#REPEATABLE} describes.
      *
      * @param topic a topic, in which the key selects the partition, or a partition such as {@code
-     *     orders@3}. Adding partitions assigns keys to other partitions without moving any records.
+     *     orders@3}. For a topic, the result includes the partitions that the key had before others
+     *     were added.
      * @param fromOffset 0 for the whole history, the {@link KeyHistory#nextOffset} of an earlier
      *     read, or {@link KeyHistory#REMAINING}
      * @return a future with the records. It fails with {@code GONE} if a part of the range was
      *     trimmed, removed by retention or lost, with {@code BAD_REQUEST} if the offset is beyond
-     *     the end, and with the kind {@code INVALID} if the records need more than 64 MiB of
-     *     memory.
+     *     the end, and with the kind {@code INVALID} if the offset may belong to a former partition
+     *     of the key, or if the records need more than 64 MiB of memory.
      */
     default Future<KeyHistory<Entry>> readKey(String topic, Buffer key, long fromOffset) {
         throw new UnsupportedOperationException("this client does not support reading one key");

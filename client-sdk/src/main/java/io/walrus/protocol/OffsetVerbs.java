@@ -40,6 +40,17 @@ final class OffsetVerbs {
                     in -> new RecordCommand.Offsets(in.name()),
                     (offsets, out) -> {});
 
+    static final VerbRow<RecordCommand.Settle> SETTLE =
+            new VerbRow<>(
+                    RecordCommand.Settle.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.ANY_ON_TOPIC,
+                    ReplyForm.JSON,
+                    "SETTLE <topic> <partitions>",
+                    in -> new RecordCommand.Settle(in.name(), in.integer()),
+                    (settle, out) -> out.number(settle.partitions()));
+
     static final VerbRow<RecordCommand.Leader> LEADER =
             new VerbRow<>(
                     RecordCommand.Leader.class,

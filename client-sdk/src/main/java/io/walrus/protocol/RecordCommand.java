@@ -231,6 +231,18 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
+    /**
+     * Replies like {@link Offsets}, once the partition's leader knows that the topic has at least
+     * this many partitions. Every {@link AppendIfUnchanged} that was routed by a lower number is
+     * then either before the end, or will be refused.
+     */
+    record Settle(String topic, int partitions) implements RecordCommand {
+        public Settle {
+            TopicName.check(topic);
+            Range.partitions(partitions);
+        }
+    }
+
     /** Returns the topic offset of a place as the JSON key {@code offset}. */
     record OffsetOf(String topic, int segment, long offset) implements RecordCommand {
         public OffsetOf {

@@ -560,7 +560,8 @@ public enum Verb {
     CREATE(RecordVerbs.CREATE),
     APPENDK(RecordVerbs.APPENDK),
     TAKEZ(GroupVerbs.TAKEZ),
-    TAKEANY(GroupVerbs.TAKEANY);
+    TAKEANY(GroupVerbs.TAKEANY),
+    SETTLE(OffsetVerbs.SETTLE);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -237,6 +237,7 @@ class RoundTripTest {
                                 Arbitraries.of("", " ", "a b").map(Buffer::buffer))
                         .as(RecordCommand.ReadKey::new),
                 Combinators.combine(topic, offset).as(RecordCommand.Locate::new),
+                topic.map(name -> new RecordCommand.Settle(name, 4)),
                 Combinators.combine(topic, segment, offset).as(RecordCommand.OffsetOf::new),
                 topic.map(RecordCommand.Offsets::new),
                 topic.map(RecordCommand.Leader::new),

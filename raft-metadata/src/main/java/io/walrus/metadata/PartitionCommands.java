@@ -86,7 +86,9 @@ final class PartitionCommands {
 
     /**
      * A topic's id is the version that created it, and nodes rely on that to tell a deleted topic
-     * from one that they have not seen yet. Each added partition therefore takes a version.
+     * from one that they have not seen yet. Each added partition therefore takes a version. The
+     * command that adds partitions has taken one already, and clients rely on that gap to find the
+     * former partitions of a key.
      */
     private static ClusterMetadata grown(
             ClusterMetadata state, TopicMetadata topic, List<Placement> placements) {

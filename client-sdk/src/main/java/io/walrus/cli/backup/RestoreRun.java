@@ -274,7 +274,9 @@ final class RestoreRun {
             return parts;
         }
         List<String> names = List.copyOf(topics.names().values());
-        var step = new RestoreStep.BeginTopics(parts.size(), featuresOf(selected, target), names);
+        var step =
+                new RestoreStep.BeginTopics(
+                        RestoredTopics.idCount(parts), featuresOf(selected, target), names);
         calls.call(request(step));
         Optional<Long> firstId = calls.catalog().firstIdOf(restoreId);
         if (firstId.isEmpty()) {

@@ -2,6 +2,7 @@ package io.walrus.cli.backup;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.backup.BackupManifest.Part;
+import io.walrus.internal.PartitionGrowth;
 import io.walrus.internal.RenamedGroup;
 import io.walrus.internal.backup.SavedPartition;
 import io.walrus.internal.backup.SavedSegment;
@@ -11,7 +12,9 @@ import io.walrus.protocol.Retention;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
@@ -65,13 +68,43 @@ record RestoredTopics(SortedMap<String, String> names, boolean keepsAll) {
                         .toList());
     }
 
+    /** Returns how many ids the selected partitions need. */
+    static int idCount(List<Part> selected) {
+        return selected.size() + firstAddedIn(selected).size();
+    }
+
     /**
-     * Gives the selected partitions their new names, and consecutive ids. The ids keep their order,
-     * because it decides which groups an added partition inherits.
+     * Returns the ids before which one must be skipped, so that keys find their former partitions.
+     */
+    private static Set<Long> firstAddedIn(List<Part> selected) {
+        var idsByTopic = new HashMap<String, Map<Integer, Long>>();
+        for (Part part : selected) {
+            if (!part.isInternal()) {
+                idsByTopic
+                        .computeIfAbsent(part.topic(), first -> new HashMap<>())
+                        .put(Partition.of(part.name()).index(), part.id());
+            }
+        }
+        var added = new HashSet<Long>();
+        for (Map<Integer, Long> ids : idsByTopic.values()) {
+            ids.keySet().retainAll(PartitionGrowth.of(ids.size(), ids).counts());
+            added.addAll(ids.values());
+        }
+        return added;
+    }
+
+    /**
+     * Gives the selected partitions their new names and ids. The ids keep their order, because it
+     * decides which groups an added partition inherits.
      */
     List<Part> renamed(List<Part> selected, long firstId) {
         var ids = new HashMap<Long, Long>();
-        selected.forEach(part -> ids.put(part.id(), firstId + ids.size()));
+        Set<Long> added = firstAddedIn(selected);
+        long nextId = firstId;
+        for (Part part : selected) {
+            nextId += added.contains(part.id()) ? 1 : 0;
+            ids.put(part.id(), nextId++);
+        }
         Set<Long> withNewName =
                 selected.stream()
                         .filter(

@@ -13,7 +13,9 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,7 @@ final class KeyTail {
     private final String partition;
     private final Buffer key;
     private final Consumer<String> notes;
+    private final Queue<KeyTail> formerPartitions = new ArrayDeque<>();
     private long topicId;
     private long next;
     private long reportedGap = -1;
@@ -44,6 +47,21 @@ final class KeyTail {
         this.key = key;
         this.next = fromOffset;
         this.notes = notes;
+    }
+
+    /**
+     * Makes the records start with those of the key's former partitions, given all that it has had.
+     */
+    void precedeWith(List<String> path) {
+        path.stream()
+                .distinct()
+                .filter(name -> !name.equals(partition))
+                .forEach(
+                        name -> formerPartitions.add(new KeyTail(connection, name, key, 0, notes)));
+        if (Set.copyOf(path).size() < path.size()) {
+            notes.accept(
+                    "the key has returned to an earlier partition, so its records are shown by partition instead of in order");
+        }
     }
 
     /** The topic offset up to which the partition has been read. */
@@ -75,6 +93,9 @@ final class KeyTail {
     long printFirst(long wanted, Consumer<Entry> printer) {
         long end = connection.retry(() -> connection.client().offsets(partition)).end();
         long printed = 0;
+        while (!formerPartitions.isEmpty()) {
+            printed += formerPartitions.remove().printFirst(wanted - printed, printer);
+        }
         KeyPage page;
         do {
             page = readPage();

@@ -15,6 +15,7 @@ import io.walrus.client.Entry;
 import io.walrus.client.Place;
 import io.walrus.client.TopicReader;
 import io.walrus.client.TopicReaderOptions;
+import io.walrus.internal.PartitionGrowth;
 import io.walrus.protocol.Partitioner;
 import io.walrus.report.TopicState;
 import java.util.HashMap;
@@ -167,6 +168,12 @@ public final class TailCommand extends ServerCommand implements Runnable {
         TopicState state = partitions.isSeveral() ? connection.state(name) : partitions.state();
         long start = word == null ? 0 : word.offsetIn(connection.client(), name, state);
         var records = new KeyTail(connection, name, key, start, root()::note);
+        if (start == 0 && partitions.isSeveral()) {
+            records.precedeWith(
+                    PartitionGrowth.of(partitions.state()).pathOf(key).stream()
+                            .map(partitions.names()::get)
+                            .toList());
+        }
         Consumer<Entry> printer = entry -> output.print(root(), entry, partitions.showsPartition());
         long left = wanted;
         if (word == null) {

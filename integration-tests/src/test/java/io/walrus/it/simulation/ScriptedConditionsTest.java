@@ -278,6 +278,36 @@ final class ScriptedConditionsTest {
                 });
     }
 
+    /** Another client may continue the key in a new partition as soon as it has this end. */
+    @Test
+    void settledEndIncludesAnAppendThatWasInFlightWhenTheTopicGrew() {
+        run(
+                script -> {
+                    assertThat(send(script, onKey(1, 7, "a", 0))).isEqualTo("stored 1:0");
+                    List<Runnable> releases =
+                            script.cluster.serving().stream()
+                                    .map(node -> node.holdPeerReplies(Verb.STORE))
+                                    .toList();
+                    Future<Reply> append =
+                            script.clients.connect(leader(script)).send(onKey(1, 8, "a", 1));
+                    time.runFor(50);
+                    script.clients.insist(new RecordCommand.Partitions(TOPIC, 2));
+                    Future<Reply> settled =
+                            script.clients
+                                    .connect()
+                                    .send(new RecordCommand.Settle(TOPIC + "@0", 2));
+                    time.runFor(100);
+                    assertThat(append.isComplete()).isFalse();
+
+                    releases.forEach(Runnable::run);
+                    assertThat(script.clients.await(settled))
+                            .isEqualTo(new Reply.Json("{\"start\":0,\"end\":2}"));
+                    assertThat(send(script, onKey(1, 9, "a", 2))).isEqualTo("end 2");
+                    assertThat(send(script, new RecordCommand.Settle(TOPIC + "@0", 3)))
+                            .isEqualTo("BAD_REQUEST");
+                });
+    }
+
     /** The sender believes that the topic has one partition. */
     private static Command onKey(int segment, long producer, String key, long since) {
         return new RecordCommand.AppendIfUnchanged(

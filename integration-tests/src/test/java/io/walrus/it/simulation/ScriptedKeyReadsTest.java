@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.KeyPage;
+import io.walrus.internal.PartitionGrowth;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PlacedRead;
@@ -17,7 +19,9 @@ import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.Verb;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -129,6 +133,30 @@ final class ScriptedKeyReadsTest {
                     tiered.awaitManifest();
 
                     assertHistory(script, "0, 2, 4, end 40");
+                });
+    }
+
+    @Test
+    void attachedTopicShowsHowItHasGrown() {
+        TieredScript.run(
+                time,
+                tiered -> {
+                    tiered.offload(2);
+                    tiered.cluster.levels.upgrade(FeatureLevel.NEWEST);
+                    for (int count : List.of(2, 4)) {
+                        tiered.script.clients.insist(new RecordCommand.Partitions(TOPIC, count));
+                    }
+                    time.runFor(30_000);
+                    for (TieredScript one :
+                            List.of(tiered, tiered.startEmpty().attachFrom(tiered))) {
+                        Map<Integer, Long> ids =
+                                one.cluster.consensus.state().partitionsOf(TOPIC).stream()
+                                        .collect(
+                                                Collectors.toMap(
+                                                        TopicMetadata::partition,
+                                                        TopicMetadata::id));
+                        assertThat(PartitionGrowth.of(4, ids).counts()).containsExactly(1, 2, 4);
+                    }
                 });
     }
 

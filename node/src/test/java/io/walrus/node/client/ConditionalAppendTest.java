@@ -195,7 +195,7 @@ final class ConditionalAppendTest {
     void writersOfDifferentKeysNeverConflictThroughAnyClient() {
         WalrusClient embedded = create("keys");
         await(embedded.setPartitions("keys", 2));
-        awaitPartitions("keys", 2);
+        awaitPartitions(nodes, "keys", 2);
         var writers = new ArrayList<Future<Long>>();
         for (WalrusClient client :
                 List.of(
@@ -223,7 +223,7 @@ final class ConditionalAppendTest {
         String key = keyInSecondOfTwoPartitions();
         long end = await(topic.appendIfUnchanged(key, 0, "a"));
         await(client.setPartitions("grown", 2));
-        awaitPartitions("grown", 2);
+        awaitPartitions(nodes, "grown", 2);
         await(topic.append(key, "unseen"));
 
         assertThatThrownBy(() -> await(topic.appendIfUnchanged(key, end, "stale")))
@@ -337,7 +337,7 @@ final class ConditionalAppendTest {
                 .orElseThrow();
     }
 
-    private static void awaitPartitions(String topic, int count) {
+    static void awaitPartitions(ThreeNodes nodes, String topic, int count) {
         for (int id = 1; id <= 3; id++) {
             WalrusClient client = nodes.node(id).client();
             Awaitility.await()

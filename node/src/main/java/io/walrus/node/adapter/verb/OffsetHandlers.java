@@ -9,7 +9,10 @@ import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.report.EntryCount;
 
-/** Answers LOCATE, OFFSETOF, OFFSETS and COUNT, the questions about topic offsets, and LEADER. */
+/**
+ * Answers LOCATE, OFFSETOF, OFFSETS, SETTLE and COUNT, the questions about topic offsets, and
+ * LEADER.
+ */
 public final class OffsetHandlers implements VerbTable.Feature {
 
     /** The reply to LEADER. */
@@ -38,6 +41,10 @@ public final class OffsetHandlers implements VerbTable.Feature {
                 RecordCommand.Offsets.class,
                 ReplyCodecs.OFFSETS,
                 (topic, it, call) -> offsets.range(topic, call));
+        verbs.routed(
+                RecordCommand.Settle.class,
+                ReplyCodecs.OFFSETS,
+                (topic, it, call) -> offsets.settle(topic, it.partitions(), call));
         verbs.routed(
                 RecordCommand.Locate.class,
                 ReplyCodecs.PLACE,

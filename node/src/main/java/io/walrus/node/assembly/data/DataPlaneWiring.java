@@ -392,7 +392,7 @@ public final class DataPlaneWiring {
                         scheduler,
                         store.syncsEachAppend());
         var bounds = new CursorBounds(reads::endOf);
-        var offsets = new RoutedOffsets(metadata, reads, counter);
+        var offsets = new RoutedOffsets(metadata, reads, counter, store.writers());
         var trims = new TrimLimits(metadata, dataPlane, transactions, partitionTransactions);
         var routedGroups = new RoutedGroups(metadata, changes, groups, bounds, router.lookup());
         this.queues = new RoutedQueues(router, metadata, routedGroups, waiters, watches, scheduler);

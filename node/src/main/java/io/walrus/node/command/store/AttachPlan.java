@@ -94,7 +94,7 @@ public record AttachPlan(
                                         EntryWriter.counted(result.transactions(), "transaction")));
             }
         }
-        return new History(topic.newest(), partitions, warnings);
+        return new History(topic.newest(), partitions, topic.growth(), warnings);
     }
 
     private static Cluster sourceOf(
@@ -154,6 +154,22 @@ public record AttachPlan(
                     }
                 });
         return all;
+    }
+
+    /**
+     * Returns the ids of the {@link #partitions}, counted from 0. They show how each topic has
+     * grown.
+     */
+    List<Integer> relativeIds() {
+        var ids = new ArrayList<Integer>();
+        int next = 0;
+        for (History topic : topics.values()) {
+            for (int index = 0; index < topic.partitionCount(); index++) {
+                next += topic.growth().grewAt(index) ? 1 : 0;
+                ids.add(next++);
+            }
+        }
+        return ids;
     }
 
     private PartitionCatalog partitionOf(Topic topic, int index, @Nullable PartitionCatalog found) {

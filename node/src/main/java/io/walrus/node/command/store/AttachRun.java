@@ -17,6 +17,7 @@ import io.walrus.protocol.Reply;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -38,6 +39,7 @@ public final class AttachRun {
     private final Function<Command, Reply> cluster;
     private final List<String> names;
     private final List<PartitionCatalog> partitions;
+    private final List<Integer> relativeIds;
     private final String id;
 
     /**
@@ -47,6 +49,7 @@ public final class AttachRun {
         this.cluster = cluster;
         this.names = List.copyOf(plan.topics().keySet());
         this.partitions = plan.partitions();
+        this.relativeIds = plan.relativeIds();
         this.id =
                 "attach/"
                         + UUID.nameUUIDFromBytes(
@@ -65,7 +68,7 @@ public final class AttachRun {
                         .orElseThrow(() -> refused("another command has aborted this one"));
         try {
             for (int at = 0; at < partitions.size(); at++) {
-                stage(partitions.get(at), firstId + at);
+                stage(partitions.get(at), firstId + relativeIds.get(at));
             }
             finish(firstId);
         } catch (CliFailure failure) {
@@ -96,7 +99,9 @@ public final class AttachRun {
     }
 
     private void begin() {
-        var step = new RestoreStep.BeginTopics(partitions.size(), RestoreStep.Features.NONE, names);
+        var step =
+                new RestoreStep.BeginTopics(
+                        Collections.max(relativeIds) + 1, RestoreStep.Features.NONE, names);
         Reply reply = cluster.apply(request(step));
         if (reply instanceof Reply.Err err) {
             String advice =

@@ -1,6 +1,7 @@
 package io.walrus.node.command.store;
 
 import io.walrus.cli.output.EntryWriter;
+import io.walrus.internal.PartitionGrowth;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.node.command.store.CatalogCheck.Checked;
@@ -15,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,6 +63,7 @@ public record StoreContents(String location, List<Cluster> clusters) {
     public record History(
             PartitionCatalog newest,
             SortedMap<Integer, PartitionCatalog> partitions,
+            PartitionGrowth growth,
             List<String> warnings) {
         /** The catalogs of a deleted topic with the same name may still be there. */
         static History of(List<Checked> sameName) {
@@ -68,14 +71,20 @@ public record StoreContents(String location, List<Cluster> clusters) {
                     Collections.max(sameName, Comparator.comparingLong(one -> one.key().version()))
                             .catalog();
             var partitions = new TreeMap<Integer, PartitionCatalog>();
+            var ids = new HashMap<Integer, Long>();
             var warnings = new ArrayList<String>();
             for (Checked one : sameName) {
                 if (one.catalog().topic().id() == newest.topic().id()) {
                     partitions.put(one.catalog().partition(), one.catalog());
+                    ids.put(one.catalog().partition(), one.key().topicId());
                     warnings.addAll(one.warnings());
                 }
             }
-            return new History(newest, partitions, warnings);
+            return new History(
+                    newest,
+                    partitions,
+                    PartitionGrowth.of(newest.topic().partitions(), ids),
+                    warnings);
         }
 
         String name() {

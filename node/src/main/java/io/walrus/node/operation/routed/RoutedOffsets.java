@@ -8,16 +8,22 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentPart;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.routing.Call;
+import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.read.EntryCounter;
 import io.walrus.node.segment.read.ReadErrors;
 import io.walrus.node.segment.read.SegmentReader;
 import io.walrus.node.segment.read.TopicOffsets;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.write.SegmentWriter;
+import io.walrus.node.storage.write.SegmentWriters;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.report.EntryCount;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** Converts between topic offsets and places, and counts entries. */
@@ -26,8 +32,14 @@ public final class RoutedOffsets {
     private final MetadataService metadata;
     private final SegmentReader reads;
     private final EntryCounter counter;
+    private final SegmentWriters writers;
 
-    public RoutedOffsets(MetadataService metadata, SegmentReader reads, EntryCounter counter) {
+    public RoutedOffsets(
+            MetadataService metadata,
+            SegmentReader reads,
+            EntryCounter counter,
+            SegmentWriters writers) {
+        this.writers = writers;
         this.metadata = metadata;
         this.reads = reads;
         this.counter = counter;
@@ -104,6 +116,46 @@ public final class RoutedOffsets {
                 topic,
                 call,
                 count -> new OffsetRange(TopicOffsets.startOf(topic), base.getAsLong() + count));
+    }
+
+    /** Answers SETTLE. The next leader's view is at least as new as this one's. */
+    public void settle(TopicMetadata topic, int partitions, Call<OffsetRange> call) {
+        call.toLeader(
+                topic,
+                () ->
+                        Stages.onComplete(
+                                settleHere(topic, partitions),
+                                settled -> range(topic, call),
+                                call::refuse));
+    }
+
+    private CompletionStage<?> settleHere(TopicMetadata topic, int partitions) {
+        if (topic.partitions() < partitions) {
+            return Refusals.caughtUp(metadata)
+                    .thenCompose(current -> refuseCount(topic, partitions));
+        }
+        SegmentWriter writer = writers.find(StoredSegment.of(topic, topic.lastSegment().number()));
+        return writer == null
+                ? CompletableFuture.completedStage(null)
+                : writer.settle().thenAccept(RoutedOffsets::requireSettled);
+    }
+
+    private CompletionStage<Void> refuseCount(TopicMetadata topic, int wanted) {
+        int found = metadata.view().topic(topic.name()).orElse(topic).partitions();
+        return found < wanted
+                ? Refusals.failed(
+                        ErrorCode.BAD_REQUEST,
+                        "expected at least %s partitions of %s, found %s; look the number up again"
+                                .formatted(wanted, topic.topicName(), found))
+                : CompletableFuture.failedStage(
+                        Reason.STALE_VIEW.refusal(
+                                "this node has just learned of new partitions; try again"));
+    }
+
+    private static void requireSettled(boolean isSettled) {
+        if (!isSettled) {
+            throw Reason.NOT_LEADER.refusal("the end of the partition is not confirmed; try again");
+        }
     }
 
     public void count(TopicMetadata topic, long from, long to, Call<EntryCount> call) {

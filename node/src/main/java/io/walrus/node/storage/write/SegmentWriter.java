@@ -23,9 +23,11 @@ import java.time.Instant;
 import java.util.Deque;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -68,6 +70,7 @@ public final class SegmentWriter {
     private final Runnable whenOffered = this::writeOrSchedule;
 
     private final Deque<QueuedAppend> queue = new ConcurrentLinkedDeque<>();
+    private final Queue<CompletableFuture<Boolean>> settling = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean draining = new AtomicBoolean();
     private final AtomicLong acked = new AtomicLong();
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
@@ -189,6 +192,17 @@ public final class SegmentWriter {
         return whenOffered;
     }
 
+    /**
+     * Completes after the appends whose conditions have been checked so far, with whether all that
+     * were written are acknowledged.
+     */
+    public CompletionStage<Boolean> settle() {
+        var settled = new CompletableFuture<Boolean>();
+        settling.add(settled);
+        schedule();
+        return settled;
+    }
+
     /** Takes no more entries from now on; completes when every write in flight has its outcome. */
     CompletableFuture<Void> stop() {
         stopped = true;
@@ -263,8 +277,10 @@ public final class SegmentWriter {
                 unwritten = null;
             }
             SegmentLimits limits = gate.limitsOf(id);
+            reportSettled();
             QueuedAppend next = queue.poll();
             while (next != null) {
+                reportSettled();
                 stopIfFullFor(next, limits);
                 if (mustSplit(next)) {
                     putBack(next.split());
@@ -299,7 +315,10 @@ public final class SegmentWriter {
             return;
         }
         // An append or a stop that came during this drain could not schedule another.
-        if (!queue.isEmpty() || stopped && !sawStop || endsEarly && !sawEnd) {
+        if (!queue.isEmpty()
+                || !settling.isEmpty()
+                || stopped && !sawStop
+                || endsEarly && !sawEnd) {
             schedule();
         }
         reportDrained();
@@ -395,6 +414,14 @@ public final class SegmentWriter {
 
     private boolean isKeyUnchanged(QueuedAppend append, long since) {
         return keys.isUnchanged(append.request.payloads().get(0), since, nextOffset);
+    }
+
+    private void reportSettled() {
+        while (!settling.isEmpty()) {
+            CompletableFuture<Boolean> settled = settling.remove();
+            long count = nextOffset;
+            reported = reported.thenRun(() -> settled.complete(confirmEnd(count)));
+        }
     }
 
     /** Whether a refusal may name the end after this many entries, whose writes have ended. */

@@ -1,0 +1,26 @@
+package io.walrus.client;
+
+/**
+ * An offset up to which a caller has read a key, and the number of partitions that the topic had.
+ *
+ * <p>An offset means nothing in another partition. If a key has records in a former partition, the
+ * caller therefore gets both in one number, which any client can check.
+ *
+ * @param partitions 0 if that is not known
+ */
+record KeyOffset(long offset, int partitions) {
+    /** No partition gets this long, and 10,000 times as much still fits into a long. */
+    private static final long UNIT = 100_000_000_000_000L;
+
+    private static final long PARTITIONS_MAX = 10_000;
+
+    static KeyOffset decode(long number) {
+        return number < UNIT || number / UNIT > PARTITIONS_MAX
+                ? new KeyOffset(number, 0)
+                : new KeyOffset(number % UNIT, (int) (number / UNIT));
+    }
+
+    long encode() {
+        return partitions * UNIT + offset;
+    }
+}

@@ -1,0 +1,84 @@
+package io.walrus.internal;
+
+import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Partitioner;
+import io.walrus.report.TopicState;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * The numbers of partitions that a topic has had, and thus the partitions that a key has been in.
+ *
+ * <p>They follow from the ids. Partitions that one metadata command creates have consecutive ids,
+ * and a command that adds some skips an id first. That holds for the topics of every release, and
+ * restores keep it.
+ *
+ * @param counts in ascending order, ending with the current one
+ */
+public record PartitionGrowth(List<Integer> counts) {
+    public PartitionGrowth {
+        counts = List.copyOf(counts);
+    }
+
+    /** Reads the reply to STATE for a whole topic. */
+    public static PartitionGrowth of(TopicState state) {
+        var ids = new HashMap<Integer, Long>();
+        state.partitionStates().forEach(one -> ids.put(one.partition(), one.topicId()));
+        return of(Math.max(1, state.partitions()), ids);
+    }
+
+    /**
+     * Derives the numbers from the id of each partition. If one is missing, the topic may have
+     * grown on either side of it.
+     */
+    public static PartitionGrowth of(int count, Map<Integer, Long> ids) {
+        var counts = new ArrayList<Integer>();
+        for (int index = 1; index < count; index++) {
+            Long before = ids.get(index - 1);
+            if (before == null || !Objects.equals(before + 1, ids.get(index))) {
+                counts.add(index);
+            }
+        }
+        counts.add(count);
+        return new PartitionGrowth(counts);
+    }
+
+    public int count() {
+        return counts.get(counts.size() - 1);
+    }
+
+    /**
+     * Whether this partition was the first of some that were added, so that an id is skipped before
+     * it.
+     */
+    public boolean grewAt(int partition) {
+        return counts.contains(partition);
+    }
+
+    /**
+     * Returns the partitions of a key, from its first to its current one. It may have returned to
+     * an earlier one.
+     */
+    public List<Integer> pathOf(Buffer key) {
+        return pathSince(0, key);
+    }
+
+    /** Whether a key has changed partitions since the topic had this many. */
+    public boolean hasMovedSince(int count, Buffer key) {
+        return pathSince(count, key).size() > 1;
+    }
+
+    private List<Integer> pathSince(int firstCount, Buffer key) {
+        var path = new ArrayList<Integer>();
+        for (int count : counts) {
+            int index = Partitioner.ofKey(key, count);
+            if (count >= firstCount && (path.isEmpty() || path.get(path.size() - 1) != index)) {
+                path.add(index);
+            }
+        }
+        return path;
+    }
+}

@@ -1,0 +1,204 @@
+package io.walrus.node.client;
+
+import static io.walrus.node.NodeFixture.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.client.BlockingTopic;
+import io.walrus.client.Codec;
+import io.walrus.client.KeyHistory;
+import io.walrus.client.OffsetConflictException;
+import io.walrus.client.RecordPlace;
+import io.walrus.client.TypedEntry;
+import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientOptions;
+import io.walrus.node.CliResult;
+import io.walrus.node.ThreeNodes;
+import io.walrus.protocol.Partitioner;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Keys keep their histories and conditions when partitions are added, on three real nodes. */
+@Tag("slow")
+final class GrownTopicTest {
+    private static final List<String> KEYS =
+            IntStream.range(0, 24).mapToObj(n -> "order-" + n).toList();
+
+    /** It moves when two partitions become four. */
+    private static final String MOVING =
+            KEYS.stream()
+                    .filter(key -> Partitioner.ofKey(Buffer.buffer(key), 4) >= 2)
+                    .findFirst()
+                    .orElseThrow();
+
+    private static Vertx vertx;
+    private static ThreeNodes nodes;
+
+    private final String name = "orders-" + UUID.randomUUID();
+
+    @BeforeAll
+    static void start(@TempDir Path dir) {
+        vertx = Vertx.vertx();
+        nodes = ThreeNodes.start(dir, draft -> draft.rebalanceRate = 0);
+    }
+
+    @AfterAll
+    static void stop() {
+        await(vertx.close());
+        nodes.close();
+    }
+
+    /** Some keys leave a partition at three, and return to it at four. */
+    @Test
+    void historyIsWholeAndInOrderForOldAndNewClients() {
+        BlockingTopic<String, String> reader = topicOf(connect());
+        BlockingTopic<String, String> writer = topicOf(embedded());
+        var expected = new ArrayList<String>();
+        for (int count : List.of(1, 2, 3, 4, 12)) {
+            growTo(count);
+            expected.add("at " + count);
+            for (String key : KEYS) {
+                writer.appendIfUnchanged(key, writer.readKey(key).nextOffset(), "at " + count);
+                assertThat(valuesOf(reader.readKey(key))).isEqualTo(expected);
+            }
+        }
+        BlockingTopic<String, String> newcomer = topicOf(connect());
+        assertThat(KEYS)
+                .allSatisfy(key -> assertThat(valuesOf(newcomer.readKey(key))).isEqualTo(expected));
+    }
+
+    @Test
+    void offsetOfAFormerPartitionIsRefusedByEveryClient() {
+        growTo(2);
+        WalrusClient veteran = connect();
+        long snapshot = topicOf(veteran).appendIfUnchanged(MOVING, 0, "placed");
+        growTo(4);
+        // The snapshot's offset now exists in the new partition, whose leader tracks keys from 0.
+        topicOf(veteran).partitionOf(MOVING).appendIfUnchanged("other", 0, "unrelated");
+
+        for (WalrusClient client : List.of(veteran, connect(), embedded())) {
+            BlockingTopic<String, String> orders = topicOf(client);
+            assertThatThrownBy(() -> orders.readKey(MOVING, snapshot))
+                    .hasMessageContaining("discard the snapshot");
+            for (long since : List.of(0L, snapshot)) {
+                assertThatThrownBy(() -> orders.appendIfUnchanged(MOVING, since, "again"))
+                        .isInstanceOf(OffsetConflictException.class);
+            }
+        }
+        assertThat(valuesOf(topicOf(veteran).readKey(MOVING))).containsExactly("placed");
+    }
+
+    @Test
+    void newSnapshotOfAMovedKeyWorksInAnyClient() {
+        long snapshot = placeAndGrow().readKey(MOVING).nextOffset();
+
+        assertThat(topicOf(connect()).readKey(MOVING, snapshot))
+                .isEqualTo(new KeyHistory<>(List.of(), snapshot));
+        topicOf(connect()).appendIfUnchanged(MOVING, snapshot, "shipped");
+        assertThat(valuesOf(topicOf(connect()).readKey(MOVING, snapshot)))
+                .containsExactly("shipped");
+        assertThatThrownBy(() -> topicOf(connect()).appendIfUnchanged(MOVING, snapshot, "again"))
+                .isInstanceOf(OffsetConflictException.class);
+    }
+
+    @Test
+    void openTransactionInTheFormerPartitionRefusesTheAppend() {
+        growTo(2);
+        WalrusClient client = connect();
+        Promise<RecordPlace> appended = Promise.promise();
+        Promise<Void> commit = Promise.promise();
+        Future<Void> transaction =
+                client.transaction(
+                        tx ->
+                                topicOf(client)
+                                        .async()
+                                        .append(tx, MOVING, "placed")
+                                        .onComplete(appended)
+                                        .compose(place -> commit.future()));
+        await(appended.future());
+        growTo(4);
+
+        BlockingTopic<String, String> orders = topicOf(connect());
+        long since = orders.readKey(MOVING).nextOffset();
+        assertThatThrownBy(() -> orders.appendIfUnchanged(MOVING, since, "again"))
+                .isInstanceOf(OffsetConflictException.class);
+        commit.complete();
+        await(transaction);
+        assertThatThrownBy(() -> orders.appendIfUnchanged(MOVING, since, "again"))
+                .isInstanceOf(OffsetConflictException.class);
+    }
+
+    @Test
+    void closeWaitsForAnAppendThatIsStillBeingChecked() {
+        growTo(2);
+        growTo(4);
+        WalrusClient client = connect();
+        Future<Long> appended = topicOf(client).async().appendIfUnchanged(MOVING, 0, "placed");
+        await(client.close());
+        assertThat(await(appended)).isEqualTo(1);
+    }
+
+    @Test
+    void commandLineAndRestoredCopyHaveTheWholeHistory(@TempDir Path backup) {
+        placeAndGrow().append(MOVING, "shipped");
+        cli("backup " + backup).succeeded();
+        cli("restore %s --topic %s --as %s-copy".formatted(backup, name, name)).succeeded();
+
+        assertThat(
+                        valuesOf(
+                                embedded()
+                                        .blocking()
+                                        .topic(name + "-copy", Codec.string(), Codec.string())
+                                        .readKey(MOVING)))
+                .containsExactly("placed", "shipped");
+        assertThat(cli("tail %s --record-key %s --from beginning".formatted(name, MOVING)).out())
+                .containsSubsequence("placed", "shipped");
+    }
+
+    private BlockingTopic<String, String> placeAndGrow() {
+        growTo(2);
+        topicOf(embedded()).append(MOVING, "placed");
+        growTo(4);
+        return topicOf(connect());
+    }
+
+    private void growTo(int count) {
+        await(embedded().setPartitions(name, count));
+        ConditionalAppendTest.awaitPartitions(nodes, name, count);
+    }
+
+    private static List<@Nullable String> valuesOf(KeyHistory<TypedEntry<String, String>> history) {
+        return history.entries().stream().map(TypedEntry::value).toList();
+    }
+
+    private BlockingTopic<String, String> topicOf(WalrusClient client) {
+        return client.blocking().topic(name, Codec.string(), Codec.string());
+    }
+
+    private static WalrusClient embedded() {
+        return nodes.node(1).client();
+    }
+
+    private static WalrusClient connect() {
+        return WalrusClient.create(
+                vertx,
+                new WalrusClientOptions().setAddresses("127.0.0.1:" + nodes.node(2).clientPort()));
+    }
+
+    private static CliResult cli(String line) {
+        return CliResult.of("127.0.0.1:" + nodes.node(1).clientPort(), line, "");
+    }
+}
