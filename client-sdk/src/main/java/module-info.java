@@ -1,7 +1,7 @@
 /**
  * The Walrus client for Vert.x, with the wire protocol and the command line.
  *
- * <p>Start with {@link io.walrus.client.WalrusClient}. Micrometer, Jackson Databind and the
+ * <p>Start with {@link io.walrus.client.WalrusClient#topic}. Micrometer, Jackson Databind and most
  * libraries that the command line needs are optional, so an application that uses only the client
  * can leave them out.
  */

@@ -3,12 +3,7 @@ package io.walrus.client;
 import static io.walrus.client.BlockingClient.await;
 
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
-import io.walrus.protocol.TopicRecord;
 import java.util.Map;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -54,11 +49,9 @@ public final class BlockingTable<K, V> implements AutoCloseable {
      *     must not update this table, because later updates of its key wait for it.
      */
     public @Nullable V update(K key, UnaryOperator<@Nullable V> function) {
-        BlockingClient.requireMayWait();
-        var attempts = new Attempts();
         Future<@Nullable V> updated =
-                BlockingClient.callFromEventLoop(() -> table.update(key, function, attempts::add));
-        attempts.runUntil(updated);
+                BlockingAttempts.<@Nullable V>run(
+                        attempts -> table.update(key, function, attempts::add));
         return await(() -> updated);
     }
 
@@ -71,35 +64,5 @@ public final class BlockingTable<K, V> implements AutoCloseable {
     @Override
     public void close() {
         await(table::close);
-    }
-
-    /** Brings the attempts of one update to the thread that waits for it. */
-    private static final class Attempts {
-
-        /** Holds at most one attempt, and the signal that the update has ended. */
-        private final BlockingQueue<Runnable> queue = new ArrayBlockingQueue<>(2);
-
-        private final Promise<Void> callerLeft = Promise.promise();
-
-        Future<TopicRecord> add(Supplier<TopicRecord> attempt) {
-            Promise<TopicRecord> computed = Promise.promise();
-            queue.add(() -> computed.complete(attempt.get()));
-            // Otherwise, the key's later updates would wait for this one forever.
-            callerLeft.future().onSuccess(left -> computed.tryFail("the caller stopped waiting"));
-            return computed.future();
-        }
-
-        void runUntil(Future<?> end) {
-            end.onComplete(result -> queue.add(() -> {}));
-            try {
-                while (!end.isComplete()) {
-                    queue.take().run();
-                }
-            } catch (InterruptedException interrupted) {
-                throw BlockingClient.interruption(interrupted);
-            } finally {
-                callerLeft.complete();
-            }
-        }
     }
 }

@@ -2,11 +2,13 @@ package io.walrus.client;
 
 import static io.walrus.client.BlockingClient.await;
 
+import io.vertx.core.Future;
 import io.walrus.client.BlockingWorker.AtomicHandler;
 import io.walrus.client.BlockingWorker.EntryHandler;
 import io.walrus.protocol.TopicRecord;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +32,21 @@ public final class BlockingTopic<K, V> {
     /** Returns the name of the topic or partition. */
     public String name() {
         return topic.name();
+    }
+
+    /** Creates the topic with one partition, unless it exists. */
+    public void create() {
+        await(() -> topic.create());
+    }
+
+    /** Creates the topic with this many partitions, unless it exists. */
+    public void create(int partitions) {
+        await(() -> topic.create(partitions));
+    }
+
+    /** Creates the topic with options. See {@link TypedTopic#create(int, TopicOptions)}. */
+    public void create(int partitions, TopicOptions options) {
+        await(() -> topic.create(partitions, options));
     }
 
     /** Returns a view of a key's partition. See {@link TypedTopic#partitionOf}. */
@@ -58,6 +75,33 @@ public final class BlockingTopic<K, V> {
      */
     public RecordPlace append(Transaction transaction, @Nullable K key, @Nullable V value) {
         return await(() -> topic.append(transaction, key, value));
+    }
+
+    /** Appends records. See {@link TypedTopic#appendAll(List)}. */
+    public List<RecordPlace> appendAll(List<TopicRecord> records) {
+        return await(() -> topic.appendAll(records));
+    }
+
+    /** Appends records in a transaction. See {@link TypedTopic#appendAll(Transaction, List)}. */
+    public List<RecordPlace> appendAll(Transaction transaction, List<TopicRecord> records) {
+        return await(() -> topic.appendAll(transaction, records));
+    }
+
+    /**
+     * Loads a key, decides and appends. See {@link TypedTopic#decide(Object, UnaryOperator)}.
+     *
+     * @param decider runs on the calling thread, and again after each conflict. It may block, but
+     *     must not decide on the same key.
+     */
+    public List<V> decide(K key, UnaryOperator<List<V>> decider) {
+        Future<List<V>> decided =
+                BlockingAttempts.run(attempts -> topic.decide(key, decider, attempts::addCatching));
+        if (decided.cause() instanceof RuntimeException thrown
+                && !(thrown instanceof WalrusClientException)) {
+            // The decider or a codec has thrown it on this thread.
+            throw thrown;
+        }
+        return await(() -> decided);
     }
 
     /** Appends records at an expected offset. See {@link TypedTopic#appendIfAt(long, List)}. */

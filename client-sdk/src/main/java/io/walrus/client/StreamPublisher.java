@@ -114,7 +114,18 @@ final class StreamPublisher<E, V, T> implements Flow.Publisher<T> {
     static Supplier<Feed<Entry>> readers(
             WalrusClient client, String topic, TopicReaderOptions options) {
         var own = new TopicReaderOptions(options);
+        if (own.missedHandler().isEmpty()) {
+            own.missedHandler(missed -> warnOfMissed(topic, missed));
+        }
         return () -> client.reader(topic, own).feed();
+    }
+
+    private static void warnOfMissed(String topic, long missed) {
+        PullLoop.LOGGER.log(
+                Level.WARNING,
+                "The publisher of topic {0} has missed {1} entries, which were removed before it read them. To handle that, set TopicReaderOptions.missedHandler.",
+                topic,
+                missed);
     }
 
     @Override

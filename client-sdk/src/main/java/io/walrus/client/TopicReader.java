@@ -115,6 +115,7 @@ public final class TopicReader implements ReadStream<Entry> {
         this.metrics = client.clientMetrics();
         this.topic = topic;
         this.options = options;
+        this.missedHandler = options.missedHandler().orElse(null);
         this.hasCursor = !options.getCursor().isEmpty();
         this.policy = RetryPolicy.of(options);
         this.stream =

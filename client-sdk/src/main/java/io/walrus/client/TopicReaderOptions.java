@@ -1,5 +1,6 @@
 package io.walrus.client;
 
+import io.vertx.core.Handler;
 import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TopicName;
@@ -27,6 +28,7 @@ public final class TopicReaderOptions {
     private boolean endingAtEnd;
     private String cursor = "";
     private int commitMillis = 1_000;
+    private Optional<Handler<Long>> missedHandler = Optional.empty();
 
     /**
      * Creates the default options: start at the first entry, and wait for more entries at the end.
@@ -47,6 +49,7 @@ public final class TopicReaderOptions {
         endingAtEnd = other.endingAtEnd;
         cursor = other.cursor;
         commitMillis = other.commitMillis;
+        missedHandler = other.missedHandler;
     }
 
     /**
@@ -61,6 +64,20 @@ public final class TopicReaderOptions {
     /** Returns the options as JSON, each under the name of its property. */
     public JsonObject toJson() {
         return OptionsFormat.READER.write(this);
+    }
+
+    /**
+     * Sets the handler for {@linkplain TopicReader#missedHandler removed entries}. If it throws,
+     * the stream fails before it passes them. Without one, a publisher logs a warning. The JSON
+     * form omits it.
+     */
+    public TopicReaderOptions missedHandler(Handler<Long> handler) {
+        missedHandler = Optional.of(handler);
+        return this;
+    }
+
+    Optional<Handler<Long>> missedHandler() {
+        return missedHandler;
     }
 
     /** Returns the place of the first entry to read. The default is {@link Place#FIRST}. */

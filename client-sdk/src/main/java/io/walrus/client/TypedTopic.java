@@ -1,6 +1,8 @@
 package io.walrus.client;
 
+import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Partitioner;
@@ -9,8 +11,11 @@ import io.walrus.protocol.TopicRecord;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +46,26 @@ public final class TypedTopic<K, V> {
     /** Returns the name of the topic or partition, for the client's other methods. */
     public String name() {
         return name;
+    }
+
+    /** Creates the topic with one partition, unless it exists. */
+    public Future<Void> create() {
+        return client.register(name);
+    }
+
+    /** Creates the topic with this many partitions, unless it exists. */
+    public Future<Void> create(int partitions) {
+        return create(partitions, new TopicOptions());
+    }
+
+    /**
+     * Creates the topic together with its options. An existing topic gets the options that are set,
+     * and keeps its partitions, so you can call this at every start.
+     *
+     * @param partitions from 1 to 10,000
+     */
+    public Future<Void> create(int partitions, TopicOptions options) {
+        return NewTopics.run(client, name, partitions, options);
     }
 
     /** Returns a view of the partition to which the topic currently assigns a key. */
@@ -83,6 +108,68 @@ public final class TypedTopic<K, V> {
     /** Appends a record as a part of a transaction. */
     public Future<RecordPlace> append(Transaction transaction, @Nullable K key, @Nullable V value) {
         return transaction.append(name, record(key, value));
+    }
+
+    /**
+     * Appends {@linkplain #record records}, atomically within each partition, as {@link
+     * WalrusClient#appendRecords} does.
+     */
+    public Future<List<RecordPlace>> appendAll(List<TopicRecord> records) {
+        return client.appendRecords(name, records);
+    }
+
+    /** Appends {@linkplain #record records} as a part of a transaction. */
+    public Future<List<RecordPlace>> appendAll(Transaction transaction, List<TopicRecord> records) {
+        return transaction.append(name, records);
+    }
+
+    /**
+     * Loads the values of a key, lets a function decide which to add, and appends those atomically
+     * if the key is still unchanged.
+     *
+     * <p>After a conflict, it pauses and starts again, for up to a minute. It may have to wait for
+     * an open transaction, so do not wait for it inside a transaction on the same topic. One
+     * client's decisions on a key run in the order of the calls.
+     *
+     * @param decider gets the key's values, oldest first and with null for a tombstone. It returns
+     *     the values to append, which may be none, or throws to refuse. It runs on the caller's
+     *     context and may run repeatedly, so it must not block or have side effects.
+     * @return a future with the appended values. It fails with the decider's exception, as {@link
+     *     WalrusClient#readKey} does, or with an {@link OffsetConflictException} if the conflicts
+     *     continue.
+     */
+    public Future<List<V>> decide(K key, UnaryOperator<List<V>> decider) {
+        Context caller = Vertx.currentContext();
+        return decide(
+                key,
+                decider,
+                attempt -> Contexts.on(caller, Future.succeededFuture(attempt)).map(Supplier::get));
+    }
+
+    /** Likewise, but the runner chooses the decider's thread. */
+    Future<List<V>> decide(
+            K key,
+            UnaryOperator<List<V>> decider,
+            Function<Supplier<List<TopicRecord>>, Future<List<TopicRecord>>> runner) {
+        Objects.requireNonNull(decider, "decider");
+        if (!(client instanceof VerbClient verbs)) {
+            throw new UnsupportedOperationException("this client does not support decisions");
+        }
+        var added = new AtomicReference<List<V>>(List.of());
+        Function<List<Entry>, List<TopicRecord>> next =
+                history -> {
+                    List<V> decided =
+                            decider.apply(
+                                    history.stream().map(one -> decode(one).value()).toList());
+                    added.set(
+                            Objects.requireNonNull(
+                                    decided,
+                                    "the decider returned null; return an empty list to append nothing"));
+                    return decided.stream().map(value -> record(key, value)).toList();
+                };
+        return verbs.decide(
+                        name, encodeKey(key), history -> runner.apply(() -> next.apply(history)))
+                .map(stored -> added.get());
     }
 
     /**

@@ -58,6 +58,8 @@ final class VerbClient implements WalrusClient {
             new PartitionCounts(this::lookUpPartitions, System::nanoTime);
 
     private final KeyConditions conditions;
+    private final KeyRequests keyReads;
+    private final KeyTurns decisions;
     private final PartitionRouter router;
     private final TransactionPool transactions;
     private final int frameBytesMax;
@@ -93,10 +95,12 @@ final class VerbClient implements WalrusClient {
         this.appends = appends;
         this.eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
         this.router = new PartitionRouter(eventLoop, counts);
+        this.keyReads = new KeyRequests(eventLoop, this::keyReadAttempts);
+        this.decisions = new KeyTurns(eventLoop, "decisions");
         this.conditions =
                 new KeyConditions(
                         counts,
-                        new KeyRequests(eventLoop, this::keyReadAttempts),
+                        keyReads,
                         new KeyRequests(eventLoop, command -> attempts(command, true)));
         this.tracing = new Tracing(eventLoop, options, server);
         this.metrics = options.getMetrics();
@@ -462,6 +466,12 @@ final class VerbClient implements WalrusClient {
     public Future<KeyHistory<Entry>> readKey(String topic, Buffer key, long fromOffset) {
         KeyRead.firstRequest(topic, key, fromOffset);
         return Contexts.onCaller(loadKey(topic, key, fromOffset).map(KeyLoad.Result::history));
+    }
+
+    Future<Void> decide(
+            String topic, Buffer key, Function<List<Entry>, Future<List<TopicRecord>>> decider) {
+        return decisions.run(
+                List.of(topic, key), new Decision(this, keyReads, topic, key, decider)::attempt);
     }
 
     Future<KeyLoad.Result> loadKey(String topic, Buffer key, long fromOffset) {

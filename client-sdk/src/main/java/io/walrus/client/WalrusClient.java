@@ -4,7 +4,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
-import io.walrus.internal.CreateReply;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
@@ -42,6 +41,9 @@ import java.util.function.Function;
 
 /**
  * An asynchronous Walrus client. The API is the same over TCP and inside a node's process.
+ *
+ * <p>Most applications need only {@link #topic} and {@link #transaction(Function)}. The other
+ * methods work with bytes, places and cursors, or manage the cluster.
  *
  * <p>Every method may be called from any thread. Requests from one thread are executed in the order
  * of the calls, and many can be in flight at once. A future completes on the caller's Vert.x
@@ -120,7 +122,7 @@ public interface WalrusClient {
 
     /**
      * Returns a view of a topic or partition that encodes and decodes its keys and values. This
-     * method sends no request; use {@link #register(String)} to create the topic.
+     * method sends no request; use {@link TypedTopic#create()} to create the topic.
      */
     default <K, V> TypedTopic<K, V> topic(String name, Codec<K> keys, Codec<V> values) {
         return new TypedTopic<>(this, name, keys, values);
@@ -137,19 +139,7 @@ public interface WalrusClient {
         if (options.settings().isEmpty()) {
             return register(topic);
         }
-        var change = new ConfigCommand(topic, options.settings());
-        var create = new RecordCommand.Create(topic, 1, 0, Optional.empty(), change.settings());
-        return send(create)
-                .compose(
-                        reply -> {
-                            if (CreateReply.needsSeparateRequests(reply)) {
-                                return register(topic)
-                                        .compose(created -> accepted(change))
-                                        .mapEmpty();
-                            }
-                            Replies.accepted(create, reply);
-                            return Future.succeededFuture();
-                        });
+        return NewTopics.run(this, topic, 1, options);
     }
 
     /**

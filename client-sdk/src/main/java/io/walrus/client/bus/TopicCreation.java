@@ -1,6 +1,7 @@
 package io.walrus.client.bus;
 
 import io.vertx.core.Future;
+import io.walrus.client.Codec;
 import io.walrus.client.TopicGroup;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.WalrusClient;
@@ -44,21 +45,13 @@ final class TopicCreation {
     }
 
     private static Future<Void> register(WalrusClient client, String topic, int partitions) {
-        return (partitions == 1 ? client.register(topic) : partitioned(client, topic, partitions))
+        return (partitions == 1
+                        ? client.register(topic)
+                        : client.topic(topic, Codec.bytes(), Codec.bytes()).create(partitions))
                 .recover(
                         failure ->
                                 isRefused(failure, ErrorCode.FORBIDDEN)
                                         ? Future.succeededFuture()
-                                        : Future.failedFuture(failure));
-    }
-
-    private static Future<Void> partitioned(WalrusClient client, String topic, int partitions) {
-        return client.partitions(topic)
-                .compose(
-                        exists -> Future.succeededFuture(),
-                        failure ->
-                                isRefused(failure, ErrorCode.NO_TOPIC)
-                                        ? client.setPartitions(topic, partitions)
                                         : Future.failedFuture(failure));
     }
 

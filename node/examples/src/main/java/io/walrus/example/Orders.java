@@ -2,10 +2,8 @@ package io.walrus.example;
 
 import io.vertx.core.Future;
 import io.vertx.ext.web.handler.HttpException;
-import io.walrus.client.KeyHistory;
-import io.walrus.client.OffsetConflictException;
-import io.walrus.client.TypedEntry;
 import io.walrus.client.TypedTopic;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -16,21 +14,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class Orders {
 
-    private static final int ATTEMPTS_MAX = 20;
-
     /**
-     * An order as of an offset in its partition.
+     * The state of an order.
      *
      * @param latest its latest event, or null if it has not been placed
      */
-    private record Order(String id, @Nullable OrderEvent latest, long nextOffset) {
+    private record Order(String id, @Nullable OrderEvent latest) {
 
-        Order after(KeyHistory<TypedEntry<String, OrderEvent>> history) {
-            OrderEvent event = latest;
-            for (TypedEntry<String, OrderEvent> entry : history.entries()) {
-                event = entry.value();
-            }
-            return new Order(id, event, history.nextOffset());
+        static Order of(String id, List<OrderEvent> history) {
+            return new Order(id, history.isEmpty() ? null : history.get(history.size() - 1));
         }
 
         OrderEvent place(String product, int quantity) {
@@ -70,25 +62,7 @@ final class Orders {
     }
 
     private Future<OrderEvent> execute(String id, Function<Order, OrderEvent> command) {
-        return attempt(new Order(id, null, 0), command, 1);
-    }
-
-    /** After a conflict, this reads only the events that the previous attempt has not seen. */
-    private Future<OrderEvent> attempt(
-            Order known, Function<Order, OrderEvent> command, int number) {
-        return events.readKey(known.id(), known.nextOffset())
-                .compose(history -> decide(known.after(history), command, number));
-    }
-
-    private Future<OrderEvent> decide(
-            Order order, Function<Order, OrderEvent> command, int number) {
-        OrderEvent event = command.apply(order);
-        return events.appendIfUnchanged(order.id(), order.nextOffset(), event)
-                .map(event)
-                .recover(
-                        failure ->
-                                failure instanceof OffsetConflictException && number < ATTEMPTS_MAX
-                                        ? attempt(order, command, number + 1)
-                                        : Future.failedFuture(failure));
+        return events.decide(id, history -> List.of(command.apply(Order.of(id, history))))
+                .map(stored -> stored.get(0));
     }
 }

@@ -26,7 +26,6 @@ final class ShopVerticle extends VerticleBase {
     private static final int BODY_BYTES_MAX = 256;
     private static final String BAD_ORDER = "expected JSON with a product and a positive quantity";
 
-    private final WalrusClient client;
     private final int port;
     private final TypedTopic<String, OrderEvent> events;
     private final TypedTopic<String, OrderEvent> shipments;
@@ -35,7 +34,7 @@ final class ShopVerticle extends VerticleBase {
     private @Nullable Sales sales;
 
     ShopVerticle(WalrusClient client, int port) {
-        this.client = client;
+
         this.port = port;
         this.events = client.topic("order-events", Codec.string(), Codec.json(OrderEvent.class));
         this.shipments = client.topic("shipments", Codec.string(), Codec.json(OrderEvent.class));
@@ -46,10 +45,7 @@ final class ShopVerticle extends VerticleBase {
     @Override
     public Future<?> start() {
         var compacted = new TopicOptions().setCompacted(true);
-        return Future.all(
-                        client.register(events.name()),
-                        client.register(shipments.name()),
-                        client.register(totals.name(), compacted))
+        return Future.all(events.create(), shipments.create(), totals.create(1, compacted))
                 .compose(ok -> Sales.start(events, shipments, totals))
                 .onSuccess(started -> sales = started)
                 .map(started -> vertx.createHttpServer().requestHandler(routes(started)))

@@ -25,7 +25,7 @@ class OrdersTest {
     void racingInstancesNeverBothShipAndCancelAnOrder(WalrusClient client) {
         TypedTopic<String, OrderEvent> events =
                 client.topic("events", Codec.string(), Codec.json(OrderEvent.class));
-        client.register(events.name()).await();
+        events.create().await();
 
         // Each command gets a new instance, which knows only what it reads from the topic.
         for (int number = 0; number < ORDERS; number++) {

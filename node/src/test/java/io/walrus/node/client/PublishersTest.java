@@ -16,6 +16,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.Codec;
 import io.walrus.client.Delivery;
 import io.walrus.client.Entry;
+import io.walrus.client.Place;
 import io.walrus.client.RecordDecodeException;
 import io.walrus.client.TakeOptions;
 import io.walrus.client.TakenEntry;
@@ -458,6 +459,30 @@ class PublishersTest {
 
         subscriber.awaitItems(2_001, LIMIT);
         assertThat(app.state("waiting")).isEqualTo(4);
+    }
+
+    @Test
+    void publishersReportTrimmedEntriesAndMayStopThere() {
+        fill(5);
+        await(app.client.commit(app.topic, "me", new Place(1, 1)));
+        await(app.client.trim(app.topic, 4));
+        var missed = new CopyOnWriteArrayList<Long>();
+
+        var failing =
+                new TopicReaderOptions(options)
+                        .missedHandler(
+                                count -> {
+                                    throw bug;
+                                });
+        assertThat(
+                        subscribe(numbers().publisher(failing))
+                                .awaitFailure(LIMIT)
+                                .assertHasNotReceivedAnyItem()
+                                .getFailure())
+                .isSameAs(bug);
+        subscribe(numbers().deliveryPublisher(options.missedHandler(missed::add)))
+                .awaitItems(1, LIMIT);
+        assertThat(missed).containsExactly(3L);
     }
 
     private void fill(int entries) {

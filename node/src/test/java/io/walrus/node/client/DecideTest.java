@@ -1,0 +1,175 @@
+package io.walrus.node.client;
+
+import static io.walrus.node.NodeFixture.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.walrus.client.BlockingTopic;
+import io.walrus.client.Codec;
+import io.walrus.client.RecordPlace;
+import io.walrus.client.TopicOptions;
+import io.walrus.client.TypedEntry;
+import io.walrus.client.TypedTopic;
+import io.walrus.client.WalrusClient;
+import io.walrus.node.NodeFixture;
+import io.walrus.report.TopicState;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A typed topic creates itself, and runs commands on an aggregate, on a real node. */
+final class DecideTest {
+    private static NodeFixture node;
+
+    @SuppressWarnings("NullAway") // The node starts before JUnit creates an instance.
+    private final ConsumerFixture app = new ConsumerFixture(node);
+
+    private final String name = app.topic + "-events";
+    private final TypedTopic<String, Integer> events = topicOf(app.client);
+
+    @BeforeAll
+    static void startNode(@TempDir Path dir) {
+        node = NodeFixture.start(dir);
+    }
+
+    @AfterAll
+    static void stopNode() {
+        node.close();
+    }
+
+    @AfterEach
+    void closeApplication() {
+        app.close();
+    }
+
+    @Test
+    void createAppliesOptionsButNeverAddsPartitions() {
+        await(events.create(3));
+        await(events.create());
+        await(events.create(5, new TopicOptions().setCompacted(true)));
+        TopicState state = await(app.client.topicState(name));
+        assertThat(state.partitions()).isEqualTo(3);
+        assertThat(state.isCompacted()).isTrue();
+    }
+
+    @Test
+    void competingClientsLoseNoDecisionWhileTheTopicGrows() {
+        await(events.create());
+        var rival = new ConsumerFixture(node);
+        var decisions = new ArrayList<Future<List<Integer>>>();
+        List<String> keys = List.of("a", "b", "c", "d", "e", "f");
+        for (int round = 0; round < 60; round++) {
+            for (String key : keys) {
+                decisions.add(
+                        (round % 2 == 0 ? events : topicOf(rival.client))
+                                .decide(key, history -> List.of(history.size())));
+            }
+        }
+        for (int count = 2; count <= 4; count++) {
+            await(decisions.get(30 * count));
+            await(app.client.setPartitions(name, count));
+        }
+        await(Future.all(decisions));
+        rival.close();
+        for (String key : keys) {
+            assertThat(await(events.readKey(key)).entries())
+                    .map(TypedEntry::value)
+                    .isEqualTo(IntStream.range(0, 60).boxed().toList());
+        }
+    }
+
+    /** Reads stop at the transaction, so the key looks absent until it ends. */
+    @ParameterizedTest
+    @ValueSource(strings = {"appends", "appends nothing", "throws"})
+    void decisionOnAHiddenHistoryIsRepeated(String ifAbsent) {
+        await(events.create());
+        Promise<List<RecordPlace>> opened = Promise.promise();
+        Promise<Void> commit = Promise.promise();
+        app.client.transaction(
+                tx ->
+                        events.appendAll(tx, List.of(events.record("other", 0)))
+                                .onComplete(opened)
+                                .compose(places -> commit.future()));
+        await(opened.future());
+        await(events.appendAll(List.of(events.record("ada", 1), events.record("ada", 2))));
+        var attempts = new AtomicInteger();
+
+        Future<List<Integer>> decided =
+                events.decide(
+                        "ada",
+                        history -> {
+                            if (attempts.incrementAndGet() == 11) {
+                                commit.complete();
+                            }
+                            if (history.isEmpty() && ifAbsent.equals("throws")) {
+                                throw new IllegalStateException("no such account");
+                            }
+                            return history.isEmpty() && ifAbsent.equals("appends nothing")
+                                    ? List.of()
+                                    : List.of(history.size() + 1);
+                        });
+
+        assertThat(await(decided)).containsExactly(3);
+    }
+
+    @Test
+    void blockingDeciderRunsOnItsCallerAndMayRefuse() {
+        BlockingTopic<String, Integer> blocking =
+                app.client.blocking().topic(name, Codec.string(), Codec.json(Integer.class));
+        blocking.create(2);
+        Thread caller = Thread.currentThread();
+        var refusal = new IllegalStateException("refused");
+
+        assertThatThrownBy(
+                        () ->
+                                blocking.decide(
+                                        "ada",
+                                        history -> {
+                                            throw refusal;
+                                        }))
+                .isSameAs(refusal);
+        assertThat(blocking.decide("ada", history -> List.of())).isEmpty();
+        assertThat(
+                        blocking.decide(
+                                "ada",
+                                history ->
+                                        caller.equals(Thread.currentThread())
+                                                ? List.of(1, 2)
+                                                : List.of()))
+                .containsExactly(1, 2);
+        assertThat(blocking.readKey("ada").entries()).hasSize(2);
+    }
+
+    @Test
+    void deciderRunsOnTheContextOfItsCaller() {
+        await(events.create());
+        Promise<List<Integer>> decided = Promise.promise();
+        app.vertx.deployVerticle(
+                context ->
+                        events.decide(
+                                        "ada",
+                                        history ->
+                                                List.of(
+                                                        context.equals(Vertx.currentContext())
+                                                                ? 1
+                                                                : 0))
+                                .onComplete(decided));
+        assertThat(await(decided.future())).containsExactly(1);
+    }
+
+    private TypedTopic<String, Integer> topicOf(WalrusClient client) {
+        return client.topic(name, Codec.string(), Codec.json(Integer.class));
+    }
+}
