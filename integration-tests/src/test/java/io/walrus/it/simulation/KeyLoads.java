@@ -14,17 +14,20 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Reads by key under faults. Each page must agree with an ordinary read of the final log. */
+/**
+ * Reads a topic's first partition by key under faults. Each page must agree with an ordinary read
+ * of the final log.
+ */
 final class KeyLoads {
     private record Page(Buffer key, long from, long to, List<Long> offsets) {}
 
     private final Clients clients;
-    private final String partition;
+    private final String topic;
     private final List<Page> pages = new ArrayList<>();
 
-    KeyLoads(Clients clients, String partition) {
+    KeyLoads(Clients clients, String topic) {
         this.clients = clients;
-        this.partition = partition;
+        this.topic = topic;
     }
 
     /** Reads a key through one node, from the start or from where an earlier page has ended. */
@@ -36,6 +39,7 @@ final class KeyLoads {
     }
 
     private Future<?> readFrom(Clients.Session session, Buffer key, long from, int bytesMax) {
+        String partition = clients.cluster.servesWholeTopics ? topic + "@0" : topic;
         return session.send(new RecordCommand.ReadKey(partition, from, bytesMax, key))
                 .compose(
                         reply -> {
@@ -70,6 +74,7 @@ final class KeyLoads {
         for (int left = Math.min(10, keys.size()); left > 0; left--) {
             clients.await(load(clients.time.oneOf(keys).toString()));
         }
+        assertThat(keys.isEmpty() || !pages.isEmpty()).as("a read by key has succeeded").isTrue();
         long end = log.stream().mapToLong(StoredRecord::topicOffset).max().orElse(-1) + 1;
         for (Page page : pages) {
             List<Long> expected =
@@ -80,7 +85,7 @@ final class KeyLoads {
                             .sorted()
                             .toList();
             assertThat(page.offsets())
-                    .as("%s of %s", page, partition)
+                    .as("%s of %s", page, topic)
                     .filteredOn(offset -> offset < end)
                     .isEqualTo(expected);
         }

@@ -293,9 +293,7 @@ final class ScriptedConditionsTest {
                     time.runFor(50);
                     script.clients.insist(new RecordCommand.Partitions(TOPIC, 2));
                     Future<Reply> settled =
-                            script.clients
-                                    .connect()
-                                    .send(new RecordCommand.Settle(TOPIC + "@0", 2));
+                            script.clients.connect().send(new RecordCommand.Settle(TOPIC, 2));
                     time.runFor(100);
                     assertThat(append.isComplete()).isFalse();
 
@@ -303,7 +301,7 @@ final class ScriptedConditionsTest {
                     assertThat(script.clients.await(settled))
                             .isEqualTo(new Reply.Json("{\"start\":0,\"end\":2}"));
                     assertThat(send(script, onKey(1, 9, "a", 2))).isEqualTo("end 2");
-                    assertThat(send(script, new RecordCommand.Settle(TOPIC + "@0", 3)))
+                    assertThat(send(script, new RecordCommand.Settle(TOPIC, 3)))
                             .isEqualTo("BAD_REQUEST");
                 });
     }

@@ -87,7 +87,7 @@ final class SharedTopic {
         this.clients = clients;
         this.time = clients.time;
         this.features = features;
-        this.loads = new KeyLoads(clients, TOPIC + "@0");
+        this.loads = new KeyLoads(clients, TOPIC);
         this.checker = new TransactionChecker(time, clients.cluster.setup.mayLoseWrites());
         this.sizes = new StoredSizes(time);
     }
