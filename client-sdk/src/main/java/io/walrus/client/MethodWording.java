@@ -1,5 +1,6 @@
 package io.walrus.client;
 
+import io.walrus.internal.wire.Advice;
 import io.walrus.protocol.Verb;
 import java.util.Arrays;
 import java.util.List;
@@ -29,30 +30,10 @@ final class MethodWording {
 
     private static final String METHOD = "<METHOD>";
     private static final String REQUEST = "(?<=^|[:;] | \\()<VERB>";
-    private static final String LOG_IN = "use setToken() or setLogin() of WalrusClientOptions";
 
+    /** These name the request that has failed. {@link Advice} has what a message recommends. */
     private static final List<Phrase> PHRASES =
             List.of(
-                    // What a message recommends.
-                    new Phrase("(?<=unknown topic; create it with )REGISTER", "register()"),
-                    new Phrase(
-                            "(?<=; create it with )REGISTER ([\\w.-]+)(@\\d+)?",
-                            "register(\"$1\")"),
-                    new Phrase(
-                            "(?<=create it with )('walrus group create' or )?GROUPSET",
-                            "TopicGroup.create()"),
-                    new Phrase("or GROUP and GROUPSET", "or the methods of TopicGroup"),
-                    new Phrase("\\(SEEK moves it back", "(seek() moves it back"),
-                    new Phrase("; STATE (tells|lists) its", "; topicState() lists its"),
-                    new Phrase("; STATE (\\S+) reports", "; partitions(\"$1\") reports"),
-                    new Phrase("'walrus state' or STATE", "topicState()"),
-                    new Phrase("; SKIP (\\S+) 0 0 moves", "; 'walrus cursor skip $1' moves"),
-                    new Phrase("look for them with FIND", "look for them with a reader"),
-                    new Phrase("send AUTH <token> first", LOG_IN),
-                    new Phrase(
-                            "log in with AUTH, or log in again if", LOG_IN + ", and check whether"),
-                    new Phrase(", or use a client that supports partitions", ""),
-                    // What the client has sent.
                     new Phrase("server refused AUTH", "server refused the login"),
                     new Phrase("server refused HELLO", "server refused the connection"),
                     new Phrase("AUTH \\(hidden\\): ", "the login: "),
@@ -77,7 +58,7 @@ final class MethodWording {
      *     passed that request on with another verb
      */
     static String of(String message, @Nullable Verb asked) {
-        String text = message;
+        String text = Advice.inMethods(message);
         for (Phrase phrase : PHRASES) {
             Matcher found = phrase.pattern().matcher(text);
             text = found.replaceAll(match -> replacement(phrase, found, asked));

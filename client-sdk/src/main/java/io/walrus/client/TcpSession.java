@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
+import io.walrus.internal.wire.Advice;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
@@ -247,7 +248,7 @@ final class TcpSession implements FrameHandler {
     static String whyClosed(NetSocket socket, boolean heard) {
         return heard || socket.isSsl()
                 ? "the server closed the connection"
-                : "the server closed the connection without replying; does it require TLS?";
+                : "the server closed the connection without replying; " + Advice.USE_TLS.text();
     }
 
     private boolean isOpenFor(Deque<PendingRequest> waiting) {

@@ -1,5 +1,6 @@
 package io.walrus.protocol;
 
+import io.walrus.internal.wire.Advice;
 import io.walrus.internal.wire.ErrorToken;
 import java.util.OptionalInt;
 
@@ -68,7 +69,8 @@ public record Partition(String topic, int index) {
                 ErrorCode.BAD_REQUEST,
                 ErrorToken.PARTITIONED.mark(
                         count,
-                        "%s serves one partition, but topic %s has %s; name one of %s to %s, or use a client that supports partitions"
+                        ("%s serves one partition, but topic %s has %s; name one of %s "
+                                        + Advice.NAME_PARTITION.text())
                                 .formatted(
                                         verb,
                                         topic,

@@ -1,6 +1,7 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.Advice;
 import io.walrus.internal.wire.EncodedEntries;
 import java.util.List;
 
@@ -108,7 +109,7 @@ public sealed interface Reply {
         public static Err unknownTopic(String topic) {
             return new Err(
                     ErrorCode.NO_TOPIC,
-                    "unknown topic " + topic + "; create it with REGISTER " + topic);
+                    "unknown topic " + topic + "; " + Advice.CREATE_TOPIC.about(topic));
         }
     }
 }

@@ -12,6 +12,7 @@ import io.walrus.cli.output.FailurePrinter;
 import io.walrus.cli.retention.KeyWarning;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.internal.wire.Advice;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.FrameRefused;
@@ -226,7 +227,7 @@ public final class FastPathCall {
             return read(socket, (int) length, deadlineNanos, nanoClock);
         } catch (EOFException closed) {
             throw lost(
-                    "the server closed the connection without replying; does it require TLS?",
+                    "the server closed the connection without replying; " + Advice.USE_TLS.text(),
                     closed);
         } catch (SocketTimeoutException silent) {
             throw failed(

@@ -1,5 +1,6 @@
 package io.walrus.cli.output;
 
+import io.walrus.internal.wire.Advice;
 import io.walrus.protocol.Verb;
 import java.util.Arrays;
 import java.util.regex.Pattern;
@@ -36,7 +37,7 @@ public final class FailureWording {
 
     /** Returns a message in which commands have replaced the verbs. */
     static String inCommands(String message) {
-        return withoutOwnVerb(adviceInCommands(message));
+        return withoutOwnVerb(Advice.inCommands(message));
     }
 
     /**
@@ -59,33 +60,9 @@ public final class FailureWording {
         return TOKEN.matcher(text).replaceAll(HIDDEN);
     }
 
-    /** Replaces the verbs that a message recommends. */
-    private static String adviceInCommands(String message) {
-        return message.replace("create it with REGISTER", "create it with walrus topic create")
-                .replace(
-                        "(SEEK moves it back)", "(use 'walrus cursor seek --back' to move it back)")
-                .replaceFirst(
-                        "STATE (tells|lists) its segments",
-                        "'walrus topic describe' lists its segments")
-                .replaceFirst("STATE (\\S+) reports", "'walrus topic partitions $1' reports")
-                .replaceAll(
-                        "('walrus [a-z ]+'(?: commands)?),? or " + VERB + "(?: and " + VERB + ")?",
-                        "$1")
-                .replace(
-                        "send AUTH <token> first",
-                        "pass it with --token-file FILE, WALRUS_TOKEN or a profile")
-                .replace(
-                        "log in with AUTH",
-                        "log in with --login NAME, --token-file FILE or a profile")
-                .replace("does it require TLS?", "does it require TLS (--tls-ca FILE, or --tls)?")
-                .replace("LEAVE force leaves", "'walrus node leave --force' leaves")
-                .replace("LEAVE does that", "use 'walrus node leave' instead")
-                .replace("look for them with FIND", "look for them with 'walrus tail'")
-                .replaceFirst("SKIP (\\S+) 0 0 moves", "'walrus cursor skip $1' moves")
-                .replaceFirst("REMOVE (\\d+) force gives", "'walrus node remove $1 --force' gives");
-    }
-
-    /** Replaces the verb that the command has sent. */
+    /**
+     * Replaces the verb that the command has sent, and drops any that is offered beside a command.
+     */
     private static String withoutOwnVerb(String message) {
         return message.replaceFirst(
                         "no such command: .?(APPENDR|READR|READX|GETR|TAKER|LOCATE|OFFSETOF|OFFSETS|TRIM|PARTS)\\b.*",
@@ -101,6 +78,9 @@ public final class FailureWording {
                         "(to run|to repeat|not support|server refused) " + VERB,
                         "$1 " + THIS_COMMAND)
                 .replaceAll(VERB + "( serves one| applies to all)", THIS_COMMAND + "$1")
+                .replaceAll(
+                        "('walrus [a-z ]+'(?: commands)?),? or " + VERB + "(?: and " + VERB + ")?",
+                        "$1")
                 .replaceAll("the reply to " + VERB, "the reply");
     }
 }

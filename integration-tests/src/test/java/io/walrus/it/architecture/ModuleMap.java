@@ -45,7 +45,7 @@ final class ModuleMap {
             metadata.raft.RaftMetadata : metadata metadata.raft.classpath metadata.lease metadata.raft metadata.raft.storage metadata.raft.transport metadata.raft.replication metadata.raft.lease metadata.raft.membership metadata.raft.lifecycle
             metadata.raft.PortRpcFactory : metadata.raft.transport
 
-            internal                : protocol
+            internal                : protocol report
             text                    :
             internal.store :
             internal.wire           :
@@ -57,7 +57,7 @@ final class ModuleMap {
             client.micrometer       : client protocol report
             cli                     :
             cli.load                : client protocol report
-            cli.output              : cli client internal protocol report
+            cli.output              : cli client internal internal.wire protocol report
             cli.input               : cli.output protocol report
             cli.connection          : cli cli.input cli.output client internal internal.store protocol report
             cli.command             : cli cli.connection cli.input cli.output client internal protocol report
@@ -71,7 +71,7 @@ final class ModuleMap {
             cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention cli.transfer client internal.wire protocol report
             cli.entry               : cli cli.command cli.connection cli.input cli.output cli.retention client internal protocol report
             cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client internal.store protocol report
-            cli.fastpath            : cli.connection cli.entry cli.output cli.retention client protocol report
+            cli.fastpath            : cli.connection cli.entry cli.output cli.retention client internal.wire protocol report
             cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol report
             cli.ClassArchiveTraining : cli.connection cli.fastpath client report
             cli.topic               : cli cli.command cli.connection cli.group cli.input cli.output cli.retention cli.transfer client internal protocol report
@@ -81,7 +81,7 @@ final class ModuleMap {
             node.task.logging       : internal node.task
             node.options            : internal.store metadata wal
             node.security.tls       :
-            node.security.access    : internal metadata node.options node.security.tls node.task node.task.logging protocol
+            node.security.access    : internal internal.wire metadata node.options node.security.tls node.task node.task.logging protocol
             node.security           : metadata.raft.storage node node.options node.security.access node.security.tls node.task
             node.storage.directory  : metadata metadata.codec metadata.raft metadata.raft.storage node.storage.remote wal.format
             node.storage.format     : internal metadata metadata.lease node.task protocol wal
@@ -90,7 +90,7 @@ final class ModuleMap {
             node.storage.producer   : internal metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
             node.storage.packed     : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.producer node.task protocol wal wal.file
             node.storage.copy       : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
-            node.storage.write      : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
+            node.storage.write      : internal internal.wire metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
             node.storage.read       : internal internal.store metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.remote node.storage.write node.task protocol wal
             node.storage.keys       : metadata node.storage.engine node.storage.format node.storage.packed node.task wal
             node.storage            : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.keys node.storage.packed node.storage.producer node.storage.read node.storage.remote node.storage.write node.task protocol wal
@@ -109,15 +109,15 @@ final class ModuleMap {
             node.operation.access   : internal metadata node.security.access node.segment protocol
             node.operation.topic    : metadata node.operation.upgrade node.segment node.segment.replica node.segment.retention node.storage.* node.task protocol report
             node.operation.transaction.participant : metadata node.segment node.storage.* node.task protocol report
-            node.operation.append   : metadata metadata.lease node.operation.transaction.participant node.operation.upgrade node.peer node.routing node.routing.wait node.segment node.segment.read node.storage.* node.task protocol report
-            node.operation.cursor   : metadata node.operation.coordinator node.operation.plane node.operation.topic node.operation.upgrade node.routing node.segment node.segment.read node.segment.replica node.storage.* node.task protocol report
+            node.operation.append   : internal.wire metadata metadata.lease node.operation.transaction.participant node.operation.upgrade node.peer node.routing node.routing.wait node.segment node.segment.read node.storage.* node.task protocol report
+            node.operation.cursor   : internal.wire metadata node.operation.coordinator node.operation.plane node.operation.topic node.operation.upgrade node.routing node.segment node.segment.read node.segment.replica node.storage.* node.task protocol report
             node.operation.backup   : internal internal.backup metadata metadata.lease node.operation.append node.operation.cursor node.operation.upgrade node.peer node.segment node.segment.read node.segment.replica node.storage.* node.task protocol report
             node.operation.coordinator : metadata metadata.lease node.operation.append node.operation.topic node.routing node.segment node.segment.read node.storage.* node.task protocol report
             node.operation.kafkagroup : internal metadata node.operation.coordinator node.operation.transaction.participant node.operation.upgrade node.segment node.storage.* node.task protocol report
             node.operation.group    : client internal internal.wire metadata node.operation.append node.operation.coordinator node.operation.topic node.operation.transaction.participant node.routing node.segment node.segment.read node.storage.* node.task protocol report
             node.operation.plane    : client internal metadata node.operation.append node.operation.group node.operation.kafkagroup node.operation.topic node.routing node.segment node.segment.read node.storage.* node.task protocol report
             node.operation.transaction : client metadata node.operation.coordinator node.operation.plane node.operation.topic node.operation.transaction.participant node.routing node.segment node.storage.* node.task protocol report
-            node.operation.routed   : client internal metadata metadata.lease node.operation.append node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.plane node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.upgrade node.peer node.routing node.routing.wait node.segment node.segment.read node.segment.retention node.storage.* node.task protocol report
+            node.operation.routed   : client internal internal.wire metadata metadata.lease node.operation.append node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.plane node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.upgrade node.peer node.routing node.routing.wait node.segment node.segment.read node.segment.retention node.storage.* node.task protocol report
             node.observe            : client metadata metadata.raft node.segment.read protocol report wal
             node.observe.health     : client metadata metadata.raft node.observe node.operation.coordinator node.operation.cursor node.operation.group node.operation.plane node.operation.transaction node.routing node.segment.compaction node.segment.replica node.segment.retention node.segment.scrub node.storage.* node.task protocol report wal
             node.observe.status     : client internal metadata metadata.raft node.observe node.observe.health node.operation.group node.operation.kafkagroup node.operation.transaction node.peer node.security node.segment.compaction node.segment.read node.segment.replica node.segment.retention node.segment.scrub node.storage.* node.task protocol report wal

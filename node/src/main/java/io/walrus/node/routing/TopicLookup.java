@@ -1,5 +1,6 @@
 package io.walrus.node.routing;
 
+import io.walrus.internal.wire.Advice;
 import io.walrus.metadata.MetadataService;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
@@ -111,8 +112,10 @@ public final class TopicLookup {
         return TopicName.hasPartition(topic)
                 ? new Reply.Err(
                         ErrorCode.NO_TOPIC,
-                        "unknown topic or partition %s; STATE %s reports the number of partitions, which are numbered from 0"
-                                .formatted(topic, Partition.of(topic).topic()))
+                        "unknown topic or partition %s; %s the number of partitions, which are numbered from 0"
+                                .formatted(
+                                        topic,
+                                        Advice.COUNT_PARTITIONS.about(Partition.of(topic).topic())))
                 : Reply.Err.unknownTopic(topic);
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.node.segment;
 
+import io.walrus.internal.wire.Advice;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
@@ -640,8 +641,12 @@ public final class Rollover implements MaintainedPart {
     private static RefusedException unsealed(SegmentId segment, Outcome outcome) {
         return new RefusedException(
                 ErrorCode.UNKNOWN,
-                ("segment %d of %s no longer accepts entries, and the cluster has not opened the next one yet (%s); this node keeps retrying, so check later with 'walrus state' or STATE")
-                        .formatted(segment.number(), segment.topic(), why(outcome)));
+                ("segment %d of %s no longer accepts entries, and the cluster has not opened the next one yet (%s); this node keeps retrying, so check later with %s")
+                        .formatted(
+                                segment.number(),
+                                segment.topic(),
+                                why(outcome),
+                                Advice.CHECK_STATE.text()));
     }
 
     private static String why(Outcome outcome) {

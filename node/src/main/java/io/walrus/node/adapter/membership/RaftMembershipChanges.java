@@ -2,6 +2,7 @@ package io.walrus.node.adapter.membership;
 
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
+import io.walrus.internal.wire.Advice;
 import io.walrus.internal.wire.ErrorToken;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
@@ -276,7 +277,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
                     new Reply.Err(
                             ErrorCode.BAD_REQUEST,
                             node == nodeId
-                                    ? "a node cannot remove itself; LEAVE does that"
+                                    ? "a node cannot remove itself; " + Advice.LEAVE.text()
                                     : "node %d is not a member of the cluster; the members are %s"
                                             .formatted(node, view.nodes().keySet())));
         }
@@ -338,9 +339,12 @@ public final class RaftMembershipChanges implements MembershipChanges {
                                 ErrorCode.ONLY_COPY,
                                 ("node %d holds the only copy of %s, or may have acknowledged"
                                                 + " entries in them that the other nodes lack; start it to"
-                                                + " read those entries. Alternatively, REMOVE %s force gives"
+                                                + " read those entries. Alternatively, %s"
                                                 + " them up")
-                                        .formatted(node, refused.found(), node));
+                                        .formatted(
+                                                node,
+                                                refused.found(),
+                                                Advice.FORCE_REMOVE.about(node)));
                 default -> Reason.UNFINISHED.refusal(refused.message()).reply();
             };
         }
@@ -412,8 +416,8 @@ public final class RaftMembershipChanges implements MembershipChanges {
     private Reply onlyCopy(String held) {
         return new Reply.Err(
                 ErrorCode.ONLY_COPY,
-                "node %d: %s; those entries will be unreadable after it leaves. LEAVE force leaves the cluster anyway"
-                        .formatted(nodeId, held));
+                "node %d: %s; those entries will be unreadable after it leaves. %s the cluster anyway"
+                        .formatted(nodeId, held, Advice.FORCE_LEAVE.text()));
     }
 
     /** Segments with entries that were written by this node's store, and by nobody else's. */

@@ -1,6 +1,7 @@
 package io.walrus.node.adapter.verb;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.Advice;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.cursor.CursorSkip;
@@ -191,7 +192,7 @@ public final class SharedCursorHandlers implements VerbTable.Feature {
             return err.code() == ErrorCode.GONE
                     ? new Reply.Err(
                             err.code(),
-                            "%s; SKIP %s 0 0 moves the shared cursor past it"
+                            ("%s; " + Advice.SKIP_ENTRY.text() + " the shared cursor past it")
                                     .formatted(
                                             err.message(),
                                             topic.partitions() > 1

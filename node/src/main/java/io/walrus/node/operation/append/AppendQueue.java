@@ -1,5 +1,6 @@
 package io.walrus.node.operation.append;
 
+import io.walrus.internal.wire.Advice;
 import io.walrus.metadata.SegmentId;
 import io.walrus.node.peer.ForwardedAppend;
 import io.walrus.node.routing.AppendListener;
@@ -312,7 +313,7 @@ final class AppendQueue {
     private AppendResult.Failed refusal(PendingAppend append, Route now) {
         if (now instanceof Route.NoTopic) {
             return new AppendResult.Failed(
-                    ErrorCode.NO_TOPIC, "unknown topic; create it with REGISTER first");
+                    ErrorCode.NO_TOPIC, Advice.CREATE_TOPIC_FIRST.text() + " first");
         }
         AppendRequest request = append.request();
         if (request.topicId() != 0 && request.topicId() != now.topicId()) {

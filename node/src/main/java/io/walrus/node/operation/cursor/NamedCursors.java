@@ -1,5 +1,6 @@
 package io.walrus.node.operation.cursor;
 
+import io.walrus.internal.wire.Advice;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Delegation;
@@ -278,15 +279,15 @@ public final class NamedCursors {
     private static Reply.Err movedBack(String cursor, Object at, Object to) {
         return new Reply.Err(
                 ErrorCode.CURSOR_BACK,
-                "cursor %s is at %s and cannot be moved back to %s by a commit (SEEK moves it back)"
-                        .formatted(cursor, at, to));
+                "cursor %s is at %s and cannot be moved back to %s by a commit %s"
+                        .formatted(cursor, at, to, Advice.SEEK_BACK.text()));
     }
 
     static Reply.Err noSuchPlace(TopicMetadata topic, String place) {
         return new Reply.Err(
                 ErrorCode.BAD_REQUEST,
-                "a cursor cannot be placed at %s because %s has no such place; STATE lists its segments"
-                        .formatted(place, topic.name()));
+                "a cursor cannot be placed at %s because %s has no such place; %s"
+                        .formatted(place, topic.name(), Advice.LIST_SEGMENTS.text()));
     }
 
     /** Why a proposal has not moved a cursor; empty if it has. */

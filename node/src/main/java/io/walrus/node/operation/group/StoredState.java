@@ -1,6 +1,7 @@
 package io.walrus.node.operation.group;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.Advice;
 import io.walrus.node.operation.coordinator.StateLog;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.RefusedException;
@@ -82,8 +83,7 @@ final class StoredState {
         synchronized (this) {
             if (state == null) {
                 throw new RefusedException(
-                        ErrorCode.NO_GROUP,
-                        "no such group; create it with 'walrus group create' or GROUPSET");
+                        ErrorCode.NO_GROUP, "no such group; " + Advice.CREATE_GROUP.text());
             }
             dueBefore = state.pending().firstDueMillis();
             result = work.apply(state);

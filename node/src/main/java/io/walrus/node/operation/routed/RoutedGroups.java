@@ -1,5 +1,6 @@
 package io.walrus.node.operation.routed;
 
+import io.walrus.internal.wire.Advice;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
@@ -268,8 +269,8 @@ public final class RoutedGroups {
         void refuseUnknown() {
             call.refuse(
                     ErrorCode.NO_GROUP,
-                    "topic %s has no group %s; create it with 'walrus group create' or GROUPSET"
-                            .formatted(topic.name(), group));
+                    "topic %s has no group %s; %s"
+                            .formatted(topic.name(), group, Advice.CREATE_GROUP.text()));
         }
     }
 }

@@ -13,6 +13,7 @@ import static io.walrus.node.security.access.Need.onEvery;
 import static io.walrus.node.security.access.Need.onTopic;
 
 import io.walrus.internal.OffsetsChange;
+import io.walrus.internal.wire.Advice;
 import io.walrus.metadata.Acl.Operation;
 import io.walrus.metadata.Acl.Resource;
 import io.walrus.protocol.Command;
@@ -263,8 +264,10 @@ final class VerbRights {
         return new Reply.Err(
                 ErrorCode.UNAUTHORIZED,
                 usesTokens
-                        ? "this node requires a valid token; send AUTH <token> first"
-                        : "this node requires a valid token or password; log in with AUTH, or log in again if yours has changed or expired");
+                        ? "this node requires a valid token; " + Advice.SEND_TOKEN.text()
+                        : "this node requires a valid token or password; "
+                                + Advice.LOG_IN.text()
+                                + " yours has changed or expired");
     }
 
     private static Reply forbidden(AccessGate gate, Command command) {

@@ -1,5 +1,6 @@
 package io.walrus.node.storage.write;
 
+import io.walrus.internal.wire.Advice;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TopicKind;
 import io.walrus.node.storage.engine.AppendOutcome;
@@ -450,8 +451,9 @@ public final class SegmentWriter {
                     case EARLIER -> knownEarlier(append, first);
                     case FORGOTTEN ->
                             new Unknown(
-                                    "%s has later entries from this producer and no longer remembers whether it has these; look for them with FIND once their segment is sealed"
-                                            .formatted(segment.topic()));
+                                    "%s has later entries from this producer and no longer remembers whether it has these; %s once their segment is sealed"
+                                            .formatted(
+                                                    segment.topic(), Advice.FIND_ENTRIES.text()));
                     case FENCED -> new AppendOutcome.OldEpoch(producers.fenced(append));
                     default ->
                             append.request.isRecords()
