@@ -39,6 +39,29 @@ final class SealedIndexTest {
     }
 
     @Test
+    void repeatedSeeksDoNotRepeatTheirProbes() {
+        log.wal.close();
+        var large = new LogOnDisk(FsyncPolicy.none(), Backend.FILE_CHANNEL, 4 << 20);
+        for (int n = 0; n < 2_000; n++) {
+            large.wal.append(TOPIC, new byte[4_000 + n]);
+        }
+        large.wal.seal(TOPIC);
+        large.closeAndOpen();
+        long calls = 0;
+        for (int round = 0; round < 3; round++) {
+            long before = large.disk.calls();
+            for (int n = 0; n < 500; n++) {
+                int offset = n * 773 % 2_000;
+                assertThat(large.wal.readAt(TOPIC, offset, 1).get(0).bytes())
+                        .hasSize(4_000 + offset);
+            }
+            calls = large.disk.calls() - before;
+        }
+        assertThat(calls).isLessThan(3 * 500);
+        large.wal.close();
+    }
+
+    @Test
     void payloadWithACopyOfItsOwnFileDoesNotMisleadTheSearch() {
         log.wal.append(TOPIC, new byte[20_000]);
         log.appendTexts(1, 100);

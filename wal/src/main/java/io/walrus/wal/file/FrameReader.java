@@ -112,7 +112,12 @@ public final class FrameReader {
         if (near == null || offset < near.offset() || near.endOffset() < offset) {
             near =
                     file.index() == null
-                            ? new FrameSearch(window, file.header(), end).floor(offset)
+                            ? new FrameSearch(window, file.header(), end)
+                                    .floor(
+                                            offset,
+                                            sharesFindings
+                                                    ? file.probes()
+                                                    : new FrameSearch.Probes())
                             : null;
         }
         if (near == null) {

@@ -19,6 +19,30 @@ final class FrameSearch {
      */
     private static final int HOPS_MAX = 16;
 
+    /**
+     * The first frames after evenly spaced positions of a file that is searched often. Readers
+     * share them without a lock, since any frame that one of them has put here is as good as a new
+     * probe.
+     */
+    static final class Probes {
+        private static final int SEARCHES_MIN = 32;
+
+        /** They take at most 18 KiB. */
+        private static final int COUNT_MAX = 512;
+
+        private int searches;
+        private StreamFile.@Nullable FrameStart[] frames = new StreamFile.FrameStart[0];
+
+        private StreamFile.@Nullable FrameStart[] forSearchIn(int fileBytes) {
+            if (searches < SEARCHES_MIN && ++searches == SEARCHES_MIN) {
+                frames =
+                        new StreamFile.FrameStart
+                                [Math.min(COUNT_MAX, fileBytes / SparseIndex.STRIDE_BYTES)];
+            }
+            return frames;
+        }
+    }
+
     private final FileView window;
     private final FileHeader header;
     private final int end;
@@ -30,13 +54,50 @@ final class FrameSearch {
     }
 
     /** Returns a frame at or shortly before an offset, or null if the file must be walked. */
-    StreamFile.@Nullable FrameStart floor(long offset) throws IOException {
-        if (!isHeader(FileHeader.BYTES)) {
-            return null;
+    StreamFile.@Nullable FrameStart floor(long offset, Probes probes) throws IOException {
+
+        StreamFile.@Nullable FrameStart[] known = probes.forSearchIn(end);
+        int lowPosition = FileHeader.BYTES;
+        int highPosition = end;
+        for (int low = 0, high = known.length; high - low > 1; ) {
+            int middle = (low + high) / 2;
+            int probe = FrameFormat.padded(end / known.length * middle);
+            StreamFile.FrameStart frame = known[middle];
+            frame = frame != null ? frame : firstFrom(probe);
+            if (frame == null) {
+                return null;
+            }
+            known[middle] = frame;
+            if (frame.offset() <= offset) {
+                low = middle;
+                lowPosition = frame.position();
+            } else {
+                high = middle;
+                highPosition = probe;
+            }
         }
-        StreamFile.FrameStart low = loadedFrame(FileHeader.BYTES);
-        int lowBytes = loadedBytes(FileHeader.BYTES);
-        int high = end;
+        return isHeader(lowPosition) ? floorBetween(lowPosition, highPosition, offset) : null;
+    }
+
+    /**
+     * Returns null for a frame with another salt, and a frame after all offsets if there is none.
+     */
+    private StreamFile.@Nullable FrameStart firstFrom(int position) throws IOException {
+        int at = nextHeader(position, end);
+        if (at >= end) {
+            return new StreamFile.FrameStart(Long.MAX_VALUE, Long.MAX_VALUE, end);
+        }
+        return FrameFormat.salt(window.bytes, at - window.base) == header.salt()
+                ? loadedFrame(at)
+                : null;
+    }
+
+    /** The header at the first position is loaded. */
+    private StreamFile.@Nullable FrameStart floorBetween(int from, int to, long offset)
+            throws IOException {
+        StreamFile.FrameStart low = loadedFrame(from);
+        int lowBytes = loadedBytes(from);
+        int high = to;
         while (low.endOffset() <= offset
                 && high - low.position() - lowBytes > SparseIndex.STRIDE_BYTES) {
             int range = high - low.position();

@@ -65,6 +65,9 @@ public final class StreamFile implements Closeable {
     /** Shared by readers without a lock: any frame that one of them has put here is valid. */
     private FrameStart lastRead;
 
+    /** Likewise; null until the file is searched. */
+    private volatile FrameSearch.@Nullable Probes probes;
+
     private int markedBytes;
 
     /** Held while zeros are written. They go above {@link #filledBytes}, and frames go below. */
@@ -389,6 +392,7 @@ public final class StreamFile implements Closeable {
             bytes = placeholder;
             index = null;
             lastRead = null;
+            probes = null;
             lastVerified = null;
             loaded.close();
         }
@@ -453,6 +457,15 @@ public final class StreamFile implements Closeable {
 
     void forgetVerified() {
         lastVerified = null;
+    }
+
+    FrameSearch.Probes probes() {
+        FrameSearch.Probes known = probes;
+        if (known == null) {
+            known = new FrameSearch.Probes();
+            probes = known;
+        }
+        return known;
     }
 
     /** The frame at which a read ended last, or null. Most reads go on there. */
