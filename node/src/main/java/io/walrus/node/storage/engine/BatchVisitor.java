@@ -47,4 +47,9 @@ public interface BatchVisitor extends EntryVisitor {
     default boolean mayExpand(WholeBatch batch) {
         return true;
     }
+
+    /** Whether the reader wants one entry, and will not return for its neighbours. */
+    default boolean isLookup() {
+        return false;
+    }
 }

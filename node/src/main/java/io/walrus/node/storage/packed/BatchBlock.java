@@ -9,6 +9,7 @@ import io.walrus.node.storage.engine.BatchVisitor.Choice;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.VarBytes;
 import io.walrus.wal.EntryVisitor;
+import io.walrus.wal.WalException;
 import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -48,6 +49,14 @@ final class BatchBlock {
     private static final int KIND = 7;
     private static final int NEW_NUMBERING = 8;
     private static final int VERBATIM = 16;
+
+    /** Each thread that looks entries up keeps two arrays of up to this size. */
+    private static final int LOOKUP_BYTES_MAX = 128 << 10;
+
+    private static final ThreadLocal<BlockBuffers> LOOKUP_RECORDS =
+            ThreadLocal.withInitial(BlockBuffers::new);
+    private static final ThreadLocal<BlockBuffers> LOOKUP_ENTRY =
+            ThreadLocal.withInitial(BlockBuffers::new);
 
     private final StoredBlock stored;
     private final long firstOffset;
@@ -142,13 +151,57 @@ final class BatchBlock {
         return block.requireBytes(entryBytes);
     }
 
+    /**
+     * Shows the entry at an offset to a visitor, without restoring the others. Returns true only if
+     * that was possible, and the visitor wants no more.
+     */
+    boolean stopsAt(long offset, EntryVisitor visitor) {
+        if (batch == null
+                || entryBytes < 0
+                || Math.max(entryBytes, batch.plainBytes()) > LOOKUP_BYTES_MAX) {
+            return false;
+        }
+        ByteBuffer out = ByteBuffer.wrap(LOOKUP_ENTRY.get().scratch((int) entryBytes));
+        Decoder entries;
+        try {
+            BlockCodec.requireLibrary(batch.codec());
+            entries = new Decoder(new SealedBatch(batch, LOOKUP_RECORDS.get()::scratch));
+            long left = count;
+            do {
+                entries.next(out.clear(), offset);
+            } while (--left > 0 && entries.offset < offset);
+        } catch (IndexOutOfBoundsException
+                | BufferOverflowException
+                | IllegalArgumentException
+                | WalException unreadable) {
+            return false;
+        }
+        return entries.offset == offset && !visitor.visit(offset, entries.millis, out.flip());
+    }
+
     private void restore(PackedBlock block, @Nullable SealedBatch records) {
-        VarBytes.Reader headers = stored.numbers(HEADERS);
+        var entries = new Decoder(records);
         ByteBuffer out = block.room();
-        var numbering = new Numbering();
-        long offset = 0;
-        long millis = 0;
         for (int i = 0; i < count; i++) {
+            entries.next(out, 0);
+            block.endEntry(entries.offset, entries.millis, out.position());
+        }
+    }
+
+    /** Steps through the entries. */
+    private final class Decoder {
+        private final VarBytes.Reader headers = stored.numbers(HEADERS);
+        private final Numbering numbering = new Numbering();
+        private final @Nullable SealedBatch records;
+        private long offset;
+        private long millis;
+
+        Decoder(@Nullable SealedBatch records) {
+            this.records = records;
+        }
+
+        /** Appends the next entry, but may omit its body if it is before the wanted offset. */
+        void next(ByteBuffer out, long wantedOffset) {
             int flags = headers.next();
             if (flags == VERBATIM || records == null) {
                 offset += headers.number();
@@ -159,11 +212,12 @@ final class BatchBlock {
             } else {
                 numbering.restore(flags, headers, out);
                 records.next();
-                records.copyPayload(out);
                 offset = batchOffset + records.offsetDelta();
                 millis = records.appendedMillis();
+                if (offset >= wantedOffset) {
+                    records.copyPayload(out);
+                }
             }
-            block.endEntry(offset, millis, out.position());
         }
     }
 

@@ -147,8 +147,15 @@ public final class PackedSegment {
             return switch (choice) {
                 case TAKE -> taker.wantsMore() ? CONTINUES : batch.batchEnd();
                 case STOP -> batch.batchOffset();
-                case EXPAND -> expand(number, batch);
+                case EXPAND -> taker.isLookup() ? lookUp(number, batch) : expand(number, batch);
             };
+        }
+
+        /** Falls back on the whole block if the visitor skips the entry, or to report damage. */
+        private long lookUp(int number, BatchBlock batch) {
+            boolean isDone =
+                    cache.find(PackedSegment.this, number) == null && batch.stopsAt(from, visitor);
+            return isDone ? from + 1 : expand(number, batch);
         }
 
         private long expand(int number, @Nullable BatchBlock batch) {

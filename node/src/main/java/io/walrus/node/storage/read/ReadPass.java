@@ -197,6 +197,11 @@ final class ReadPass implements BatchVisitor {
     }
 
     @Override
+    public boolean isLookup() {
+        return entriesMax == 1 && !sink.wantsReadAhead();
+    }
+
+    @Override
     public boolean mayExpand(WholeBatch batch) {
         expandedBytesLeft -= batch.plainBytes();
         isRefused = needsWorker();
