@@ -111,10 +111,10 @@
       <artifactId>micrometer-core</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- Not optional: the module has always required it transitively, so a modular application needs it to compile. -->
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
-      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.jline</groupId>

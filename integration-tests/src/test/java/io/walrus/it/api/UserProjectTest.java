@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.BeforeEach;
@@ -94,7 +95,7 @@ class UserProjectTest {
                 .isSubsetOf(withModules(jars(System.getProperty("java.class.path"))));
         assertThat(jars)
                 .as("libraries that only the command line needs")
-                .noneMatch(jar -> jar.matches("(picocli|jline|progressbar|ascii-table)-.*"));
+                .noneMatch(jar -> jar.matches("(jline|progressbar|ascii-table)-.*"));
         assertThat(jars)
                 .as("libraries that only the Kafka port needs")
                 .noneMatch(jar -> jar.matches(".*(kafka|zstd|snappy|lz4).*"));
@@ -105,6 +106,58 @@ class UserProjectTest {
                 .filteredOn(jar -> jar.matches(".*(slf4j|logback|log4j).*"))
                 .singleElement(InstanceOfAssertFactories.STRING)
                 .startsWith("slf4j-api-");
+        runModularApplication(Files.readString(PROJECT.resolve("target/class-path.txt")));
+    }
+
+    /**
+     * Follows the manual: the client and what it brings are modules, and the node is on the class
+     * path.
+     */
+    private static void runModularApplication(String dependencies) throws Exception {
+        Map<Boolean, String> paths =
+                Arrays.stream(dependencies.strip().split(File.pathSeparator))
+                        .filter(entry -> entry.endsWith(".jar"))
+                        .collect(
+                                Collectors.partitioningBy(
+                                        jar ->
+                                                Path.of(jar)
+                                                        .getFileName()
+                                                        .toString()
+                                                        .matches(
+                                                                "(walrus-client|vertx|netty|jackson|picocli)-.*"),
+                                        Collectors.joining(File.pathSeparator)));
+        String classes = Files.createTempDirectory(TARGET, "modular").toString();
+        String modules = classes + File.pathSeparator + paths.get(true);
+        Path bin = Path.of(System.getProperty("java.home"), "bin");
+        run(
+                new ProcessBuilder(
+                        bin.resolve("javac").toString(),
+                        "--add-reads",
+                        "shop=ALL-UNNAMED",
+                        "-cp",
+                        paths.get(false),
+                        "-p",
+                        paths.get(true),
+                        "-d",
+                        classes,
+                        "src/modular/module-info.java",
+                        "src/modular/shop/Main.java"));
+        run(
+                new ProcessBuilder(
+                        bin.resolve("java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "--add-reads",
+                        "shop=ALL-UNNAMED",
+                        "--add-modules",
+                        "ALL-DEFAULT",
+                        "-p",
+                        modules,
+                        "-cp",
+                        paths.get(false),
+                        "-m",
+                        "shop/shop.Main",
+                        classes + "-data"));
+        assertThat(TARGET.resolve("user-project.log")).content().contains("Order[due=2030-05-17]");
     }
 
     @Test
@@ -131,32 +184,36 @@ class UserProjectTest {
     }
 
     private static void build(String... arguments) throws IOException, InterruptedException {
-        Path log = TARGET.resolve("user-project.log");
         var builder =
                 new ProcessBuilder(
-                                Path.of(System.getProperty("walrus.maven"), "bin", "mvn")
-                                        .toString(),
-                                "--batch-mode",
-                                "--no-transfer-progress",
-                                "--offline",
-                                "-DargLine=" + JVM_OPTIONS,
-                                "-Daether.offline.protocols=file",
-                                "-Dmaven.repo.local=" + REPOSITORY)
-                        .directory(PROJECT.toFile())
-                        .redirectErrorStream(true)
-                        .redirectOutput(log.toFile());
+                        Path.of(System.getProperty("walrus.maven"), "bin", "mvn").toString(),
+                        "--batch-mode",
+                        "--no-transfer-progress",
+                        "--offline",
+                        "-DargLine=" + JVM_OPTIONS,
+                        "-Daether.offline.protocols=file",
+                        "-Dmaven.repo.local=" + REPOSITORY);
         builder.command().addAll(List.of(arguments));
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         builder.environment().put("MAVEN_OPTS", JVM_OPTIONS);
-        Process maven = builder.start();
+        run(builder);
+    }
+
+    private static void run(ProcessBuilder builder) throws IOException, InterruptedException {
+        Path log = TARGET.resolve("user-project.log");
+        Process process =
+                builder.directory(PROJECT.toFile())
+                        .redirectErrorStream(true)
+                        .redirectOutput(log.toFile())
+                        .start();
         try {
-            boolean ended = maven.waitFor(MINUTES_MAX, TimeUnit.MINUTES);
+            boolean ended = process.waitFor(MINUTES_MAX, TimeUnit.MINUTES);
             assertThat(ended).as("the build ended: " + Files.readString(log)).isTrue();
         } finally {
-            maven.descendants().forEach(ProcessHandle::destroyForcibly);
-            maven.destroyForcibly();
+            process.descendants().forEach(ProcessHandle::destroyForcibly);
+            process.destroyForcibly();
         }
-        assertThat(maven.exitValue()).as(Files.readString(log)).isZero();
+        assertThat(process.exitValue()).as(Files.readString(log)).isZero();
     }
 
     private static SortedSet<String> jars(String classPath) {
