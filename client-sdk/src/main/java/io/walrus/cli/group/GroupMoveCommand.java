@@ -11,6 +11,7 @@ import io.walrus.protocol.GroupCommand;
 import io.walrus.report.GroupReport;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -69,11 +70,11 @@ final class GroupMoveCommand extends ServerCommand implements Runnable {
 
     private void moveWorkQueue(ServerConnection connection, PlaceParser place) {
         for (Step step : plan(connection, place)) {
-            String what =
-                    "group %s of %s from %s to %s"
-                            .formatted(group.name(), step.partition(), step.from(), step.to());
+            String what = describe(step, at -> offsetOf(connection, step.partition(), at));
             if (isTrial) {
-                root().writeLine("would move " + what);
+                // Scripts read places from this line.
+                root().writeLine("would move " + describe(step, Place::toString));
+                root().note("that moves " + what);
             } else {
                 connection.call(
                         step.topicId(),
@@ -85,6 +86,25 @@ final class GroupMoveCommand extends ServerCommand implements Runnable {
                 root().note("OK: moved " + what);
             }
         }
+    }
+
+    private String describe(Step step, Function<Place, String> position) {
+        return "group %s of %s from %s to %s"
+                .formatted(
+                        group.name(),
+                        step.partition(),
+                        position.apply(step.from()),
+                        position.apply(step.to()));
+    }
+
+    /** A place that was removed long ago no longer has a known offset. */
+    private static String offsetOf(ServerConnection connection, String partition, Place place) {
+        return ServerConnection.await(
+                connection
+                        .client()
+                        .topicOffset(partition, place)
+                        .map(offset -> "offset " + offset)
+                        .otherwise(place.toString()));
     }
 
     /** Looks up every partition first, so that a failed look-up moves nothing. */

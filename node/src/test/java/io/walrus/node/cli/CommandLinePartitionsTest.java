@@ -137,7 +137,8 @@ class CommandLinePartitionsTest {
                 .contains("would move group g of replayed@1 from 1:0 to 1:2");
         assertThat(run("group list").rows()).anyMatch(row -> row.startsWith("replayed g 6 "));
 
-        run("group move replayed g end --yes").succeeded();
+        assertThat(run("group move replayed g end --yes").succeeded().err())
+                .contains("moved group g of replayed@1 from offset 0 to offset 2");
         assertThat(run("group list").rows()).anyMatch(row -> row.startsWith("replayed g 0 "));
 
         run("group move replayed g -1h --yes").succeeded();
