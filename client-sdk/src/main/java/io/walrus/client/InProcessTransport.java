@@ -12,6 +12,7 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,7 @@ final class InProcessTransport implements CommandTransport {
 
     private final Context eventLoop;
     private final CommandTransport node;
+    private final InProcessLink link;
     private final ClientMetrics metrics;
     private final AdmissionGate gate;
     private final IdempotentAppends appends;
@@ -51,6 +53,7 @@ final class InProcessTransport implements CommandTransport {
             WalrusClientOptions options) {
         this.eventLoop = eventLoop;
         this.node = node;
+        this.link = link;
         this.metrics = options.getMetrics();
         this.gate = new AdmissionGate(link.requestsMax(), link.bytesMax());
         // The gate and the node apply the limits.
@@ -72,6 +75,20 @@ final class InProcessTransport implements CommandTransport {
 
     IdempotentAppends appends() {
         return appends;
+    }
+
+    /**
+     * A producer asks for the topic first, and would blame a missing one for an entry that can
+     * never be stored.
+     */
+    Future<Place> produce(Command.OnTopic append) {
+        Optional<Reply.Err> refusal =
+                append.entries().size() == 1
+                        ? link.refusalOfEntry(append.entryBytes())
+                        : Optional.empty();
+        return refusal.isPresent()
+                ? Future.failedFuture(WalrusClientException.refused(append, refusal.get()))
+                : appends.append(append);
     }
 
     /** Starts an append once all earlier calls have started. */

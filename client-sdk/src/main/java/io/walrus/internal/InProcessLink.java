@@ -1,6 +1,8 @@
 package io.walrus.internal;
 
 import io.vertx.core.Future;
+import io.walrus.protocol.Reply;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** What a transport to a node in the same process offers, so that its client can resend appends. */
@@ -14,4 +16,9 @@ public interface InProcessLink {
 
     /** Sets the action that a stopping node runs and waits for before it closes this link. */
     void beforeStop(Supplier<Future<Void>> action);
+
+    /** Returns the refusal of an entry of this size, if no request could hold it. */
+    default Optional<Reply.Err> refusalOfEntry(long bytes) {
+        return Optional.empty();
+    }
 }

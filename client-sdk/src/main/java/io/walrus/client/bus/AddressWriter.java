@@ -13,6 +13,7 @@ import io.walrus.protocol.TopicRecord;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Appends entries in the order of the calls, and creates each topic before its first entry. */
@@ -22,6 +23,12 @@ final class AddressWriter {
     static final int WAITING_MAX = 65_536;
 
     private static final int WAITING_BYTES_MAX = 64 << 20;
+
+    /**
+     * A first entry of this size is tried before its topic is created, since it may be too large to
+     * store.
+     */
+    private static final int TRIED_FIRST_BYTES_MIN = 32 << 10;
 
     /** Beyond this, the topics that exist are forgotten, and each costs one more request. */
     static final int TOPICS_MAX = 10_000;
@@ -79,6 +86,7 @@ final class AddressWriter {
 
         private final String name;
         private final Promise<Void> exists = Promise.promise();
+        private boolean hasStarted;
         private int waiting;
         private long waitingBytes;
 
@@ -87,6 +95,9 @@ final class AddressWriter {
 
         OpenTopic(String name) {
             this.name = name;
+        }
+
+        private void create() {
             TopicCreation.topic(client, name, partitions, RightsProbe.toWrite(name))
                     .compose(done -> keys.check())
                     .onComplete(done -> created(), exists::fail);
@@ -98,6 +109,13 @@ final class AddressWriter {
         }
 
         synchronized Future<Void> put(TopicRecord entry, @Nullable Context caller) {
+            if (!hasStarted) {
+                hasStarted = true;
+                if (entry.payload().length() >= TRIED_FIRST_BYTES_MIN) {
+                    return tryFirst(entry, caller);
+                }
+                create();
+            }
             if (!exists.future().isComplete()) {
                 if (waiting == WAITING_MAX
                         || waitingBytes + entry.payload().length() > WAITING_BYTES_MAX) {
@@ -108,6 +126,33 @@ final class AddressWriter {
             }
             return exists.future()
                     .compose(done -> CallerContext.callFrom(caller, () -> append(entry)));
+        }
+
+        private Future<Void> tryFirst(TopicRecord entry, @Nullable Context caller) {
+            Supplier<Future<Void>> append =
+                    () -> CallerContext.callFrom(caller, () -> append(entry));
+            Future<Void> tried = keys.check().compose(checked -> append.get());
+            // This is registered now, so that the entry stays ahead of later ones.
+            Future<Void> repeated =
+                    exists.future()
+                            .compose(done -> isDeleted(tried.cause()) ? append.get() : tried);
+            return tried.transform(
+                    outcome -> {
+                        afterTry(outcome.cause());
+                        return isDeleted(outcome.cause()) ? repeated : tried;
+                    });
+        }
+
+        private synchronized void afterTry(@Nullable Throwable failure) {
+            if (failure == null) {
+                created();
+            } else if (isDeleted(failure) || waiting > 0) {
+                create();
+            } else {
+                // A write that has just found this object gets NO_TOPIC, and starts again.
+                topics.remove(name, this);
+                created();
+            }
         }
 
         private Future<Void> append(TopicRecord message) {

@@ -109,7 +109,7 @@ final class LocalSession {
     void ask(Command command, boolean isApart, Consumer<Reply> answer) {
         long bytes = command.entryBytes();
         if (bytes > options.frameBytesMax()) {
-            answer.accept(tooLarge(bytes));
+            answer.accept(tooLarge(options, bytes));
             return;
         }
         boolean hasRoom = reserve(bytes);
@@ -307,7 +307,7 @@ final class LocalSession {
         return finished.future();
     }
 
-    private Reply tooLarge(long bytes) {
+    static Reply.Err tooLarge(ProtocolOptions options, long bytes) {
         return new Reply.Err(
                 ErrorCode.TOO_LARGE,
                 "a request must be at most %d bytes, got %d; raise the node's frameBytesMax"

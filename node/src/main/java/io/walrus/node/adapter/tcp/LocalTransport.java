@@ -7,6 +7,7 @@ import io.walrus.internal.InProcessLink;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -64,6 +65,13 @@ public final class LocalTransport implements CommandTransport, InProcessLink {
     @Override
     public long bytesMax() {
         return options.inFlightBytesMax();
+    }
+
+    @Override
+    public Optional<Reply.Err> refusalOfEntry(long bytes) {
+        return bytes > options.frameBytesMax()
+                ? Optional.of(LocalSession.tooLarge(options, bytes))
+                : Optional.empty();
     }
 
     @Override

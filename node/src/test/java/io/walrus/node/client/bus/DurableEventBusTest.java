@@ -13,6 +13,7 @@ import io.walrus.client.GroupWorker;
 import io.walrus.client.GroupWorkerOptions;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.client.bus.DurableDeliveryOptions;
 import io.walrus.client.bus.DurableEventBus;
@@ -193,6 +194,26 @@ class DurableEventBusTest {
 
         await().until(() -> !seen.isEmpty());
         assertThat(seen).containsExactly("new");
+    }
+
+    @Test
+    void oversizedMessageLeavesNoTopicAndALargeOneKeepsItsTurn() {
+        var options =
+                new WalrusClientOptions().setAddresses("127.0.0.1:" + node.node().clientPort());
+        WalrusClient remote = WalrusClient.create(vertx, options);
+        DurableEventBus other = DurableEventBus.create(vertx, remote, new DurableEventBusOptions());
+        for (DurableEventBus sender : List.of(bus, other)) {
+            assertThatThrownBy(() -> NodeFixture.await(sender.send("films", "x".repeat(2 << 20))))
+                    .isInstanceOf(WalrusClientException.class);
+            assertThat(NodeFixture.await(client.topics())).doesNotContain("films");
+        }
+
+        NodeFixture.await(
+                Future.all(other.send("films", "x".repeat(100_000)), other.send("films", "short")));
+        assertThat(NodeFixture.await(client.getBatch("films", 10, 1 << 20)))
+                .map(entry -> entry.length() > 1_000)
+                .containsExactly(true, false);
+        NodeFixture.await(remote.close());
     }
 
     @Test
