@@ -43,11 +43,16 @@ spec:
 ---
 # Clients outside Kubernetes must reach each node, so every pod needs one of these services. Its ports are 30000 and
 # 30040 plus the node's id, on the pod's machine. The policy Local preserves a client's IP address for ACLs.
+# A NodePort can exist only once in a Kubernetes cluster. For a second installation, either leave these services out,
+# or give it other ports:
+#
+#   kubectl apply -f walrus.yaml -l '!walrus-outside'
+#   sed -E 's/ 300([04][0-9])/ 301\1/g' walrus.yaml | kubectl apply -f -
 apiVersion: v1
 kind: Service
 metadata:
   name: walrus-0-outside
-  labels: {app.kubernetes.io/name: walrus}
+  labels: {app.kubernetes.io/name: walrus, walrus-outside: "true"}
 spec:
   type: NodePort
   externalTrafficPolicy: Local
@@ -61,7 +66,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: walrus-1-outside
-  labels: {app.kubernetes.io/name: walrus}
+  labels: {app.kubernetes.io/name: walrus, walrus-outside: "true"}
 spec:
   type: NodePort
   externalTrafficPolicy: Local
@@ -75,7 +80,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: walrus-2-outside
-  labels: {app.kubernetes.io/name: walrus}
+  labels: {app.kubernetes.io/name: walrus, walrus-outside: "true"}
 spec:
   type: NodePort
   externalTrafficPolicy: Local

@@ -100,7 +100,7 @@ final class MethodWording {
             case FETCH -> "fetch";
             case READ, READT -> "read";
             case READR, READX, READZ, TXREAD -> "readRecords";
-            case READKEY, SETTLE -> "readKey";
+            case READKEY, HISTORY, SETTLE -> "readKey";
             case WAIT, WAITANY -> "waitFor";
             case PLACE -> "placeAt";
             case LOCATE -> "locate";

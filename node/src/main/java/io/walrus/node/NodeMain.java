@@ -12,11 +12,11 @@ import java.util.OptionalInt;
  * The main class of the runnable jar. It combines the client commands with the commands that run a
  * node, and is the only class that reads environment variables.
  *
- * <p>{@code walrus-node} does not depend on the libraries of the command line. If your program
- * calls {@code WalrusCommandLine} or {@code NodeMain}, add {@code info.picocli:picocli}, {@code
- * org.jline:jline}, {@code me.tongfei:progressbar} and {@code com.github.freva:ascii-table}, in the
- * versions that the root {@code pom.xml} of Walrus lists. The {@code --log-file} option also needs
- * {@code ch.qos.logback:logback-classic} and {@code org.slf4j:slf4j-jdk-platform-logging}.
+ * <p>{@code walrus-node} does not depend on most libraries of the command line. If your program
+ * calls {@code WalrusCommandLine} or {@code NodeMain}, add {@code org.jline:jline}, {@code
+ * me.tongfei:progressbar} and {@code com.github.freva:ascii-table}, in the versions that the root
+ * {@code pom.xml} of Walrus lists. The {@code --log-file} option also needs {@code
+ * ch.qos.logback:logback-classic} and {@code org.slf4j:slf4j-jdk-platform-logging}.
  */
 public final class NodeMain {
 

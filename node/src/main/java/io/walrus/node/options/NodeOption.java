@@ -178,7 +178,10 @@ public enum NodeOption {
                                     + " fastest; 'walrus doctor' shows which are available")
                     .flag("BACKEND", "--storage")),
     TOPICS_MAX(
-            row(Kind.NUMBER, 100_000, "Maximum number of topics in the cluster")
+            row(
+                            Kind.NUMBER,
+                            100_000,
+                            "Maximum number of partitions in the cluster, where each group counts once more for each of its partitions")
                     .range("topic limit", 1, Integer.MAX_VALUE, "1 topic or more")
                     .flag("N", "--topics-max")),
     READS(

@@ -27,7 +27,7 @@ public final class Shares {
         return user.equals(EXEMPT) || WithinShare.allows(held, free)
                 ? Optional.empty()
                 : Optional.of(
-                        "'%s' would hold %d and leave other users only %d, which exceeds its share of %s"
+                        "'%s' would hold %d and leave other users only %d, which exceeds its allowance of %s"
                                 .formatted(user, held, Math.max(0, free), limit.explanation("")));
     }
 

@@ -122,7 +122,9 @@ final class SharedClusterTest {
             }
             logIn("shop");
             try (RawClient further = node.connect()) {
-                assertThat(further.ask(auth("stats"))).startsWith("ERR BUSY").contains("its share");
+                assertThat(further.ask(auth("stats")))
+                        .startsWith("ERR BUSY")
+                        .contains("its allowance");
                 assertThat(further.isClosedByServer()).isTrue();
             }
             try (var further = new RawKafkaClient(port)) {

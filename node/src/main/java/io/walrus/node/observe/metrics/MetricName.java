@@ -124,11 +124,11 @@ enum MetricName {
                     + " or read its replies",
             node -> node.clientConnections().lateOnes()),
     MEMORY_LIMIT_BYTES(
-            "Size of each share of the memory budget (memoryBytesMax), by the label `use`"),
-    MEMORY_USED_BYTES("Memory currently reserved from each share, by the label `use`"),
+            "Size of each pool of the memory budget (memoryBytesMax), by the label `use`"),
+    MEMORY_USED_BYTES("Memory currently reserved from each pool, by the label `use`"),
     MEMORY_WAITING("Connections and requests that are waiting for memory, by the label `use`"),
     LIMIT_USED_RATIO(
-            "Share of each limit that is in use, by the label `limit`; at 1, it stops clients"),
+            "Fraction of each limit that is in use, by the label `limit`; at 1, it stops clients"),
     HTTP_CONNECTIONS("Open HTTP connections", node -> node.httpConnections().open()),
     HTTP_CONNECTIONS_REFUSED_TOTAL(
             "HTTP connections refused because httpConnectionsMax was reached",

@@ -35,6 +35,12 @@ public final class NodeLogging {
     private static final List<String> WARN_OF_LATE_CONNECTIONS =
             List.of("io.netty.bootstrap.ServerBootstrap", "io.netty.channel.AbstractChannel");
 
+    /**
+     * It warns on a machine that has only a loopback interface, although random channel ids do no
+     * harm.
+     */
+    private static final String HARDWARE_ADDRESSES = "io.netty.util.internal.MacAddressUtil";
+
     private static final String RAFT_LIBRARY = "com.alipay";
     static final long FILE_BYTES_MAX = 32 << 20;
 
@@ -103,6 +109,7 @@ public final class NodeLogging {
         Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         root.setLevel(ours);
         context.getLogger(RAFT_LIBRARY).setLevel(raft);
+        context.getLogger(HARDWARE_ADDRESSES).setLevel(Level.ERROR);
         WARN_OF_LATE_CONNECTIONS.forEach(name -> context.getLogger(name).setLevel(Level.ERROR));
         var layout = new EscapingLayout();
         layout.setContext(context);

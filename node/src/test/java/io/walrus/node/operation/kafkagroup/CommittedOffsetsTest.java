@@ -103,7 +103,7 @@ final class CommittedOffsetsTest {
         assertThat(configure("stats", "further", "1"))
                 .failsWithin(Duration.ZERO)
                 .withThrowableThat()
-                .withMessageContaining("its share");
+                .withMessageContaining("its allowance");
         assertThat(log().state().creatorOf("further")).isEmpty();
         assertThat(configure("stats", "g0", "2")).isCompleted();
         assertThat(configure("shop", "further", "1")).isCompleted();
