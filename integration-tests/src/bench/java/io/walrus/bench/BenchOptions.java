@@ -34,7 +34,7 @@ final class BenchOptions {
               --quick             1 round of 1 s after 0.5 s, small fills: a smoke test, not a measurement
               --check             exit 1 if a target is missed
               --list              print rows and engines, measure nothing
-            The other suites are headline, servers, kafka, link, disk, cluster, topics, workers, sick, aging, teams, tiering, node and client.
+            The other suites are headline, servers, kafka, link, disk, cluster, topics, workers, keys, sick, aging, teams, tiering, node and client.
             SUITE --help prints their options.
             """;
 

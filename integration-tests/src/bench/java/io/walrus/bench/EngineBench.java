@@ -1,5 +1,6 @@
 package io.walrus.bench;
 
+import io.walrus.bench.servers.KeysBench;
 import io.walrus.bench.aging.AgingBench;
 import io.walrus.bench.child.Findings;
 import io.walrus.bench.engine.Engines;
@@ -86,6 +87,9 @@ public final class EngineBench {
         }
         if (args.length > 0 && args[0].equals("sick")) {
             System.exit(SickBench.run(args, System.out, System.err));
+        }
+        if (args.length > 0 && args[0].equals("keys")) {
+            System.exit(KeysBench.run(args, System.out, System.err));
         }
         if (args.length > 0 && args[0].equals("workers")) {
             System.exit(WorkersBench.run(args, System.out, System.err));

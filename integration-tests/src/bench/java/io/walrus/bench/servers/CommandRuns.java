@@ -1,5 +1,13 @@
 package io.walrus.bench.servers;
 
+import io.nats.client.JetStreamOptions;
+import java.time.Duration;
+import java.util.Map;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import io.nats.client.Message;
+import io.nats.client.Subscription;
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +39,7 @@ final class CommandRuns {
     static final List<String> METRICS = List.of("commands/s", "conflicts per million commands");
 
     private static final int WRITERS = 32;
-    private static final long CONFLICT = -1;
+    static final long CONFLICT = -1;
     private static final byte[] EVENT = new byte[AppendRuns.ENTRY_BYTES];
 
     /** A client of one log, for any thread. A version is what the server's condition compares. */
@@ -89,11 +97,15 @@ final class CommandRuns {
             String key = "account-" + i;
             writers.add(() -> write(key));
         }
-        ExecutorService threads = Executors.newFixedThreadPool(WRITERS);
-        try {
-            for (Future<Long> writer : threads.invokeAll(writers)) {
-                writer.get();
-            }
+        sumInParallel(writers); }
+
+/** Runs each task on a thread of its own. */
+static long sumInParallel(List<Callable<Long>> tasks) throws IOException, InterruptedException {
+ExecutorService threads = Executors.newFixedThreadPool(tasks.size());
+try {
+long sum = 0;
+for (Future<Long> task : threads.invokeAll(tasks)) { sum += task.get(); }
+return sum;
         } catch (ExecutionException failed) {
             throw new IOException(failed.getCause());
         } finally {
@@ -162,18 +174,18 @@ final class CommandRuns {
     }
 
     /** Each key is a subject of the stream. Reads use the direct API, which is the faster one. */
-    private static final class OfNats implements Client {
+    static final class OfNats implements Client {
 
-        private static final int WRONG_LAST_SEQUENCE = 10_071;
+        private static final int WRONG_LAST_SEQUENCE = 10_071; private static final Duration PATIENCE = Duration.ofMinutes(1);
 
         private final Connection connection;
         private final JetStream publisher;
         private final JetStreamManagement streams;
-        private final String stream;
+        private final String stream; private final Map<Thread, Subscription> inboxes = new ConcurrentHashMap<>();
 
         OfNats(int port, String stream) throws Exception {
             this.connection = Nats.connect("nats://127.0.0.1:" + port);
-            this.publisher = connection.jetStream();
+            this.publisher = connection.jetStream(JetStreamOptions.builder().requestTimeout(PATIENCE).build());
             this.streams = connection.jetStreamManagement();
             this.stream = stream;
             streams.updateStream(
@@ -188,9 +200,28 @@ final class CommandRuns {
             return streams.getLastMessage(stream, stream + "." + key).getSeq();
         }
 
+/** Reads all messages of a key with one request, and returns their sequence numbers. */
+List<Long> readAll(String key) throws InterruptedException {
+Subscription replies = inboxes.computeIfAbsent(Thread.currentThread(), thread -> connection.subscribe(connection.createInbox()));
+String request = "{\"seq\":1,\"batch\":1000,\"next_by_subj\":\"" + stream + "." + key + "\"}";
+connection.publish("$JS.API.DIRECT.GET." + stream, replies.getSubject(), request.getBytes(StandardCharsets.UTF_8));
+var versions = new ArrayList<Long>();
+while (true) {
+Message next = Objects.requireNonNull(replies.nextMessage(PATIENCE), "JetStream did not reply");
+if (next.isStatusMessage()) { return versions; }
+versions.add(Long.valueOf(next.getHeaders().getFirst("Nats-Sequence")));
+}
+}
+
+/** Appends without a condition. Waiting now and then keeps the server from dropping messages. */
+void publish(String key, String event, boolean waits) throws Exception {
+byte[] bytes = event.getBytes(StandardCharsets.UTF_8);
+if (waits) { publisher.publish(stream + "." + key, bytes); } else { connection.publish(stream + "." + key, bytes); }
+}
+
         @Override
         public long append(String key, long version) throws Exception {
-            var condition = PublishOptions.builder().expectedLastSubjectSequence(version).build();
+            var condition = PublishOptions.builder().streamTimeout(PATIENCE).expectedLastSubjectSequence(version).build();
             try {
                 return publisher.publish(stream + "." + key, EVENT, condition).getSeqno();
             } catch (JetStreamApiException refused) {

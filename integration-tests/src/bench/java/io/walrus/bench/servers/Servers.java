@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Starts one server of each kind, on loopback. */
 final class Servers {
-    private static final long START_NANOS_MAX = 30_000_000_000L;
+    private static final long START_NANOS_MAX = 120_000_000_000L;
 
     private Servers() {}
 
@@ -109,12 +109,16 @@ final class Servers {
 
     /** One NATS server with JetStream. */
     static LogServer nats(Path parent, ServerRow row, Sizes sizes) throws Exception {
+        return natsIn(Files.createTempDirectory(parent, "nats").toAbsolutePath(), row.isDurable(), sizes);
+    }
+
+    /** Likewise, with the data that a killed server has left in the directory. */
+    static LogServer natsIn(Path dir, boolean isDurable, Sizes sizes) throws Exception {
         if (!NatsCluster.isAvailable()) {
             throw new MissingServerException(
                     "there is no nats-server on the PATH, and no go to build it; install either of them");
         }
         Path binary = NatsCluster.binary();
-        Path dir = Files.createTempDirectory(parent, "nats").toAbsolutePath();
         int port = Peers.freePorts(1)[0];
         Path config = dir.resolve("server.conf");
         Files.writeString(
@@ -124,7 +128,7 @@ final class Servers {
                         + "\njetstream { store_dir: \""
                         + dir.resolve("store")
                         + "\""
-                        + (row.isDurable() ? ", sync_interval: always" : "")
+                        + (isDurable ? ", sync_interval: always" : "")
                         + " }\n");
         return new Child(
                 dir, port, NatsConnection::new, sizes, binary.toString(), "-c", config.toString());
@@ -198,7 +202,7 @@ final class Servers {
 
         @Override
         public void kill() {
-            process.destroyForcibly();
+            process.destroyForcibly().onExit().join();
         }
 
         @Override
