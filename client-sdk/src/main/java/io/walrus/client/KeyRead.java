@@ -5,10 +5,8 @@ import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.internal.KeyPage;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -30,7 +28,7 @@ final class KeyRead {
     /** The approximate size of the objects that hold an entry, or one of its headers. */
     private static final int OVERHEAD_BYTES = 256;
 
-    /** A key needs about one page for each segment in which it has records. */
+    /** With READKEY, a key needs one page for each segment in which it has records. */
     private static final int PAGES_WITHOUT_END = 16;
 
     private static final long UNKNOWN_END = Long.MAX_VALUE;
@@ -62,6 +60,7 @@ final class KeyRead {
     private final class Pages {
         private final Partition partition;
         private final boolean acceptsGaps;
+        private final boolean spansSegments = requests.hasNeededSeveralPages;
         private final List<Entry> entries = new ArrayList<>();
         private final Promise<KeyHistory<Entry>> history = Promise.promise();
         private RecordCommand.ReadKey request;
@@ -76,8 +75,7 @@ final class KeyRead {
         }
 
         private void readPage() {
-            Command command = topicId == 0 ? request : new PinnedCommand(topicId, 0, request);
-            requests.send(command)
+            requests.readPage(request, topicId, spansSegments)
                     .map(this::collect)
                     .onComplete(this::continueAfter, history::fail);
         }
@@ -94,7 +92,9 @@ final class KeyRead {
                     throw incomplete(page);
                 }
                 // A slice would keep the other replies of the same socket read in memory.
-                page.records().forEach(placed -> add(page.segment(), placed.copy()));
+                for (int at = 0; at < page.records().size(); at++) {
+                    add(page.segmentOf(at), page.records().get(at).copy());
+                }
                 return page;
             } catch (IllegalArgumentException malformed) {
                 throw WalrusClientException.sent(
@@ -130,6 +130,7 @@ final class KeyRead {
                 entries.removeIf(entry -> entry.topicOffset() >= end);
                 history.complete(new KeyHistory<>(entries, end));
             } else {
+                requests.hasNeededSeveralPages = true;
                 topicId = page.topicId();
                 moveTo(partition.name(), page.nextOffset());
                 // An embedded node may answer at once, so each page gets a turn of its own.

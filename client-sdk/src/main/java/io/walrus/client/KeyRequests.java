@@ -3,16 +3,26 @@ package io.walrus.client;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.report.ReportJson;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Sends the requests of one operation on a key, and retries them through a failover. */
+/** Sends the requests of operations on a key, and retries them through a failover. */
 final class KeyRequests {
     final Context context;
     private final Function<Command, Supplier<Future<Reply>>> attempts;
+
+    private final RecordFallback toOneSegment =
+            new RecordFallback(System::nanoTime, Incarnations.RECHECK_NANOS);
+
+    /**
+     * Until then, reads use only the verb that earlier releases and applications' own transports
+     * know.
+     */
+    volatile boolean hasNeededSeveralPages;
 
     KeyRequests(Context context, Function<Command, Supplier<Future<Reply>>> attempts) {
         this.context = context;
@@ -31,5 +41,15 @@ final class KeyRequests {
     Future<Long> endOf(String partition) {
         return report(new RecordCommand.Offsets(partition), OffsetRange.class)
                 .map(OffsetRange::end);
+    }
+
+    /** Reads from any topic of that name if the id is 0. */
+    Future<Reply> readPage(RecordCommand.ReadKey read, long topicId, boolean spansSegments) {
+        Function<Command.OnTopic, Future<Reply>> ask =
+                command -> send(topicId == 0 ? command : new PinnedCommand(topicId, 0, command));
+        return spansSegments
+                ? toOneSegment.send(
+                        () -> ask.apply(new RecordCommand.History(read)), () -> ask.apply(read))
+                : ask.apply(read);
     }
 }

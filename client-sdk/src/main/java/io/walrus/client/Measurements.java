@@ -3,10 +3,10 @@ package io.walrus.client;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.KeyPage;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PlacedRead;
-import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -64,9 +64,7 @@ final class Measurements {
     static List<Buffer> entriesOf(Command command, @Nullable Reply reply) {
         if (reply instanceof Reply.Batch batch) {
             // The reply to READKEY starts with a header.
-            return command instanceof RecordCommand.ReadKey
-                    ? PlacedRead.recordsIn(batch)
-                    : batch.entries();
+            return KeyPage.isReplyTo(command) ? PlacedRead.recordsIn(batch) : batch.entries();
         }
         if (reply instanceof Reply.OkPayload one) {
             return List.of(one.payload());

@@ -32,7 +32,7 @@ final class RequestOrder<C> {
                 return OTHER;
             }
             return switch (command.verb()) {
-                case FETCH, READ, READT, READR, READX, READZ, READKEY, TXREAD -> READ;
+                case FETCH, READ, READT, READR, READX, READZ, READKEY, HISTORY, TXREAD -> READ;
                 case TAKE, TAKER, ACK, GIVEBACK, EXTEND -> WORK;
                 case GET, GETB, GETM, GETR, PEEK -> SHARED_CURSOR;
                 case COMMIT, SEEK -> COMMIT;

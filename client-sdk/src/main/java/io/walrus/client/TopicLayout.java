@@ -32,7 +32,9 @@ final class TopicLayout {
     TopicLayout(String topic, TopicState state) {
         this.topic = topic;
         this.topicId = state.topicId();
-        this.growth = PartitionGrowth.of(state);
+        this.growth =
+                PartitionGrowth.of(
+                        state.partitionStates().stream().map(TopicState.Summary::topicId).toList());
     }
 
     String nameOf(int partition) {

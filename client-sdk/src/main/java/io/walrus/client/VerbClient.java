@@ -232,7 +232,7 @@ final class VerbClient implements WalrusClient {
 
     private Future<Void> put(Command.Put put) {
         return Measurements.append(
-                metrics, put, appends == null ? done(put) : appends.append(put).mapEmpty());
+                metrics, put, appends == null ? done(put) : produce(put).mapEmpty());
     }
 
     private <T> Future<T> watched(String topic, Future<T> append) {
@@ -414,7 +414,11 @@ final class VerbClient implements WalrusClient {
         return Measurements.append(
                 metrics,
                 command,
-                appends == null ? call(command, VerbClient::place) : appends.append(command));
+                appends == null ? call(command, VerbClient::place) : produce(command));
+    }
+
+    private Future<Place> produce(Command.OnTopic append) {
+        return inProcess == null ? appends.append(append) : inProcess.produce(append);
     }
 
     @Override

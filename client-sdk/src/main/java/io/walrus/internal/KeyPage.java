@@ -1,8 +1,10 @@
 package io.walrus.internal;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,6 +17,9 @@ import java.util.List;
  * | i64 topic id | i64 scanned bytes | u8 at end | u8 gap |     big-endian
  * </pre>
  *
+ * <p>In the reply to HISTORY, the header continues with the i32 segment of each record.
+ *
+ * @param segments empty if all records are in {@code segment}
  * @param records as in the reply to a {@link PlacedRead}
  * @param nextOffset the topic offset at which the scan has stopped
  * @param isAtEnd whether that is the end of the partition, or the start of an open transaction
@@ -26,7 +31,8 @@ public record KeyPage(
         long nextOffset,
         long scannedBytes,
         boolean isAtEnd,
-        Gap gap) {
+        Gap gap,
+        List<Integer> segments) {
 
     /** One request scans at most this much, and the rest of the entry that reaches the limit. */
     public static final int SCANNED_BYTES_MAX = 1 << 20;
@@ -44,6 +50,27 @@ public record KeyPage(
         private static final List<Gap> BY_CODE = List.of(NONE, REMOVED, LOST);
     }
 
+    /** Creates a page of one segment. */
+    public KeyPage(
+            long topicId,
+            int segment,
+            List<Buffer> records,
+            long nextOffset,
+            long scannedBytes,
+            boolean isAtEnd,
+            Gap gap) {
+        this(topicId, segment, records, nextOffset, scannedBytes, isAtEnd, gap, List.of());
+    }
+
+    public static boolean isReplyTo(Command request) {
+        return request.verb() == Verb.READKEY || request.verb() == Verb.HISTORY;
+    }
+
+    /** Returns the segment of the record at this index. */
+    public int segmentOf(int index) {
+        return index < segments.size() ? segments.get(index) : segment;
+    }
+
     /**
      * Decodes a reply.
      *
@@ -58,6 +85,10 @@ public record KeyPage(
         }
         Buffer header = batch.entries().get(0);
         int gap = header.getUnsignedByte(17);
+        var segments = new ArrayList<Integer>();
+        for (int at = HEADER_BYTES; at + Integer.BYTES <= header.length(); at += Integer.BYTES) {
+            segments.add(header.getInt(at));
+        }
         return new KeyPage(
                 header.getLong(0),
                 batch.nextSegment(),
@@ -65,7 +96,8 @@ public record KeyPage(
                 batch.nextOffset(),
                 header.getLong(8),
                 header.getByte(16) != 0,
-                gap < Gap.BY_CODE.size() ? Gap.BY_CODE.get(gap) : Gap.LOST);
+                gap < Gap.BY_CODE.size() ? Gap.BY_CODE.get(gap) : Gap.LOST,
+                segments);
     }
 
     public Reply toReply() {
@@ -76,6 +108,7 @@ public record KeyPage(
                         .appendLong(scannedBytes)
                         .appendByte((byte) (isAtEnd ? 1 : 0))
                         .appendByte((byte) Gap.BY_CODE.indexOf(gap)));
+        segments.forEach(entries.get(0)::appendInt);
         entries.addAll(records);
         return new Reply.Batch(segment, nextOffset, entries);
     }

@@ -2,12 +2,12 @@ package io.walrus.internal;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Partitioner;
-import io.walrus.report.TopicState;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * The numbers of partitions that a topic has had, and thus the partitions that a key has been in.
@@ -23,11 +23,16 @@ public record PartitionGrowth(List<Integer> counts) {
         counts = List.copyOf(counts);
     }
 
-    /** Reads the reply to STATE for a whole topic. */
-    public static PartitionGrowth of(TopicState state) {
-        var ids = new HashMap<Integer, Long>();
-        state.partitionStates().forEach(one -> ids.put(one.partition(), one.topicId()));
-        return of(Math.max(1, state.partitions()), ids);
+    /**
+     * Takes the ids of all partitions in order, as STATE lists them. It lists none for a single
+     * partition.
+     */
+    public static PartitionGrowth of(List<Long> ids) {
+        return of(
+                Math.max(1, ids.size()),
+                IntStream.range(0, ids.size())
+                        .boxed()
+                        .collect(Collectors.toMap(index -> index, ids::get)));
     }
 
     /**

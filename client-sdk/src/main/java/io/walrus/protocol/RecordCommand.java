@@ -207,6 +207,24 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
+    /** Reads like {@link ReadKey}, but one reply may have records of several segments. */
+    record History(ReadKey read) implements RecordCommand {
+        @Override
+        public String topic() {
+            return read.topic();
+        }
+
+        @Override
+        public List<Buffer> entries() {
+            return read.entries();
+        }
+
+        @Override
+        public String toString() {
+            return read.toString().replaceFirst("READKEY", "HISTORY");
+        }
+    }
+
     /**
      * Consumes entries at the shared cursor like {@link Command.GetBatch}, but returns each as a
      * {@link StoredRecord}, together with the place after the last one.

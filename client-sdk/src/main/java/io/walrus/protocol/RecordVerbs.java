@@ -114,13 +114,19 @@ final class RecordVerbs {
                     Access.READ,
                     ReplyForm.BATCH,
                     "READKEY <topic> <fromOffset> <maxBytes> <key>",
-                    in ->
-                            new RecordCommand.ReadKey(
-                                    in.name(), in.number(), in.integer(), in.payload().copy()),
-                    (read, out) ->
-                            out.number(read.fromOffset())
-                                    .number(read.maxBytes())
-                                    .payload(read.key()));
+                    RecordVerbs::parseReadKey,
+                    RecordVerbs::write);
+
+    static final VerbRow<RecordCommand.History> HISTORY =
+            new VerbRow<>(
+                    RecordCommand.History.class,
+                    Effect.NONE,
+                    Group.READ_ONLY,
+                    Access.READ,
+                    ReplyForm.BATCH,
+                    "HISTORY <topic> <fromOffset> <maxBytes> <key>",
+                    in -> new RecordCommand.History(parseReadKey(in)),
+                    (history, out) -> write(history.read(), out));
 
     static final VerbRow<RecordCommand.Get> GETR =
             new VerbRow<>(
@@ -167,4 +173,12 @@ final class RecordVerbs {
                     (wait, out) -> out.number(wait.waitMillis()).entries(wait.entries()));
 
     private RecordVerbs() {}
+
+    private static RecordCommand.ReadKey parseReadKey(Arguments in) {
+        return new RecordCommand.ReadKey(in.name(), in.number(), in.integer(), in.payload().copy());
+    }
+
+    private static void write(RecordCommand.ReadKey read, ArgumentWriter out) {
+        out.number(read.fromOffset()).number(read.maxBytes()).payload(read.key());
+    }
 }

@@ -561,7 +561,8 @@ public enum Verb {
     APPENDK(RecordVerbs.APPENDK),
     TAKEZ(GroupVerbs.TAKEZ),
     TAKEANY(GroupVerbs.TAKEANY),
-    SETTLE(OffsetVerbs.SETTLE);
+    SETTLE(OffsetVerbs.SETTLE),
+    HISTORY(RecordVerbs.HISTORY);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -238,6 +238,11 @@ class RoundTripTest {
                         .as(RecordCommand.ReadKey::new),
                 Combinators.combine(topic, offset).as(RecordCommand.Locate::new),
                 topic.map(name -> new RecordCommand.Settle(name, 4)),
+                topic.map(
+                        name ->
+                                new RecordCommand.History(
+                                        new RecordCommand.ReadKey(
+                                                name, 7, 99, Buffer.buffer("a key")))),
                 Combinators.combine(topic, segment, offset).as(RecordCommand.OffsetOf::new),
                 topic.map(RecordCommand.Offsets::new),
                 topic.map(RecordCommand.Leader::new),

@@ -19,6 +19,7 @@ import io.walrus.internal.PartitionGrowth;
 import io.walrus.protocol.Partitioner;
 import io.walrus.report.TopicState;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -169,8 +170,12 @@ public final class TailCommand extends ServerCommand implements Runnable {
         long start = word == null ? 0 : word.offsetIn(connection.client(), name, state);
         var records = new KeyTail(connection, name, key, start, root()::note);
         if (start == 0 && partitions.isSeveral()) {
+            List<Long> ids =
+                    partitions.state().partitionStates().stream()
+                            .map(TopicState.Summary::topicId)
+                            .toList();
             records.precedeWith(
-                    PartitionGrowth.of(partitions.state()).pathOf(key).stream()
+                    PartitionGrowth.of(ids).pathOf(key).stream()
                             .map(partitions.names()::get)
                             .toList());
         }

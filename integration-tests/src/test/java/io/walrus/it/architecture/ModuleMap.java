@@ -45,7 +45,7 @@ final class ModuleMap {
             metadata.raft.RaftMetadata : metadata metadata.raft.classpath metadata.lease metadata.raft metadata.raft.storage metadata.raft.transport metadata.raft.replication metadata.raft.lease metadata.raft.membership metadata.raft.lifecycle
             metadata.raft.PortRpcFactory : metadata.raft.transport
 
-            internal                : protocol report
+            internal                : protocol
             text                    :
             internal.store :
             internal.wire           :

@@ -40,7 +40,8 @@ final class KeyLoads {
 
     private Future<?> readFrom(Clients.Session session, Buffer key, long from, int bytesMax) {
         String partition = clients.cluster.servesWholeTopics ? topic + "@0" : topic;
-        return session.send(new RecordCommand.ReadKey(partition, from, bytesMax, key))
+        var read = new RecordCommand.ReadKey(partition, from, bytesMax, key);
+        return session.send(clients.time.chance(0.5) ? read : new RecordCommand.History(read))
                 .compose(
                         reply -> {
                             if (!(reply instanceof Reply.Batch)) {

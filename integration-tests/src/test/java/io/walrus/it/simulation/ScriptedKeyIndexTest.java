@@ -141,7 +141,6 @@ final class ScriptedKeyIndexTest {
         run(
                 3,
                 script -> {
-                    script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     script.clients.insist(new Command.Replicas(TOPIC, 1));
                     append(script, List.of("first"));
                     script.clients.insist(new Command.Roll(TOPIC));
@@ -216,7 +215,10 @@ final class ScriptedKeyIndexTest {
         Script.run(
                 time,
                 () -> new Script(time, nodes, Backend.MAPPED, SMALL_BLOCKS, cluster -> {}),
-                steps);
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.NEWEST);
+                    steps.accept(script);
+                });
     }
 
     private Load load(Script script, String key) {

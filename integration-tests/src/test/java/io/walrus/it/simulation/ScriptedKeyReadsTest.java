@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -190,24 +191,32 @@ final class ScriptedKeyReadsTest {
 
     private static void assertHistory(Script script, String expected) {
         for (Machine machine : script.cluster.machines) {
-            assertThat(history(script, machine, 1)).isEqualTo(expected);
-            assertThat(history(script, machine, 1 << 20)).isEqualTo(expected);
+            assertThat(history(script, machine, from -> read(from, 1))).isEqualTo(expected);
+            assertThat(history(script, machine, from -> read(from, 1 << 20))).isEqualTo(expected);
+            assertThat(
+                            history(
+                                    script,
+                                    machine,
+                                    from -> new RecordCommand.History(read(from, 1 << 20))))
+                    .isEqualTo(expected);
         }
     }
 
-    private static String history(Script script, Machine through, int bytesMax) {
+    private static String history(Script script, Machine through, LongFunction<Command> request) {
         var found = new ArrayList<String>();
         for (long from = 0; ; ) {
-            Reply reply = send(script, through, read(from, bytesMax));
+            Reply reply = send(script, through, request.apply(from));
             assertThat(reply).isInstanceOf(Reply.Batch.class);
             KeyPage page = KeyPage.of(reply);
             if (page.gap() != KeyPage.Gap.NONE) {
                 found.add(page.gap() + " at " + from);
             }
-            for (Buffer placed : page.records()) {
+            for (int at = 0; at < page.records().size(); at++) {
+                Buffer placed = page.records().get(at);
                 long offset = StoredRecord.decode(PlacedRead.recordOf(placed)).topicOffset();
                 assertThat(send(script, through, new RecordCommand.Locate(TOPIC, offset)))
-                        .isEqualTo(new Reply.Place(page.segment(), PlacedRead.offsetOf(placed)));
+                        .isEqualTo(
+                                new Reply.Place(page.segmentOf(at), PlacedRead.offsetOf(placed)));
                 found.add(Long.toString(offset));
             }
             if (page.isAtEnd()) {
@@ -224,7 +233,7 @@ final class ScriptedKeyReadsTest {
         return ((Reply.Err) reply).code();
     }
 
-    private static Command read(long from, int bytesMax) {
+    private static RecordCommand.ReadKey read(long from, int bytesMax) {
         return new RecordCommand.ReadKey(TOPIC, from, bytesMax, Buffer.buffer("a"));
     }
 

@@ -57,7 +57,17 @@ public enum Lane {
             case FETCH, READ, READT, READR, READX, FIND, PLACEIN, TIMEIN, DUMP, DIGEST -> DIRECT;
             case SCRUB, OFFSETS, LOCATE, CURSORS, PRODS, SIZES, WATCH, METRICS, RESTORE, LOAD ->
                     DIRECT;
-            case READGEN, DUMPX, LOADX, LOADP, PAUSE, PAUSEX, TXOPEN, TXREAD, READZ, READKEY ->
+            case READGEN,
+                    DUMPX,
+                    LOADX,
+                    LOADP,
+                    PAUSE,
+                    PAUSEX,
+                    TXOPEN,
+                    TXREAD,
+                    READZ,
+                    READKEY,
+                    HISTORY ->
                     DIRECT;
             case HELLO -> PROBE;
             case HASOBJ -> OBJECT_STORE;

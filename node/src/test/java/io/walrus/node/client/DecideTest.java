@@ -9,16 +9,22 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.client.BlockingTopic;
 import io.walrus.client.Codec;
+import io.walrus.client.KeyHistory;
 import io.walrus.client.RecordPlace;
 import io.walrus.client.TopicOptions;
 import io.walrus.client.TypedEntry;
 import io.walrus.client.TypedTopic;
 import io.walrus.client.WalrusClient;
 import io.walrus.node.NodeFixture;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import io.walrus.report.TopicState;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -62,6 +68,32 @@ final class DecideTest {
         TopicState state = await(app.client.topicState(name));
         assertThat(state.partitions()).isEqualTo(3);
         assertThat(state.isCompacted()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void laterLoadsTakeOneRequestUnlessTheNodeIsOld(boolean isOld) {
+        await(events.create());
+        for (int event = 1; event <= 3; event++) {
+            await(events.append("ada", event));
+            await(app.client.send(new Command.Roll(name)));
+        }
+        var sent = new CopyOnWriteArrayList<Verb>();
+        TypedTopic<String, Integer> watched =
+                topicOf(
+                        app.intercepted(
+                                command -> {
+                                    sent.add(command.verb());
+                                    return isOld && command.verb() == Verb.HISTORY
+                                            ? new Reply.Err(ErrorCode.NO_COMMAND, "no such command")
+                                            : null;
+                                }));
+        KeyHistory<TypedEntry<String, Integer>> first = await(watched.readKey("ada"));
+        sent.clear();
+
+        assertThat(await(watched.readKey("ada"))).isEqualTo(first);
+        assertThat(first.entries()).hasSize(3);
+        assertThat(sent).startsWith(Verb.HISTORY).hasSize(isOld ? 4 : 1);
     }
 
     @Test

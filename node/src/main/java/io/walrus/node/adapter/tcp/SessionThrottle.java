@@ -149,7 +149,7 @@ final class SessionThrottle {
                 ReplyMemory.entriesOf(reply).stream()
                         .mapToLong(entry -> Math.max(1, entry.length()))
                         .sum();
-        boolean isFiltered = request instanceof Command command && command.verb() == Verb.READKEY;
+        boolean isFiltered = request instanceof Command command && KeyPage.isReplyTo(command);
         return isFiltered && reply instanceof Reply.Batch
                 ? Math.max(returned, KeyPage.of(reply).scannedBytes())
                 : returned;

@@ -124,10 +124,14 @@ public final class ReadHandlers implements VerbTable.Feature {
                 BatchCommand.Read::limitedTo);
         verbs.reads(
                 RecordCommand.ReadKey.class,
-                this::readKey,
+                (topic, it, call) -> readKey(topic, it, false, call),
                 RecordCommand.ReadKey::maxBytes,
-                (it, bytes) ->
-                        new RecordCommand.ReadKey(it.topic(), it.fromOffset(), bytes, it.key()));
+                ReadHandlers::limited);
+        verbs.reads(
+                RecordCommand.History.class,
+                (topic, it, call) -> readKey(topic, it.read(), true, call),
+                it -> it.read().maxBytes(),
+                (it, bytes) -> new RecordCommand.History(limited(it.read(), bytes)));
         verbs.routed(Command.Find.class, this::find);
         verbs.routed(Command.PlaceIn.class, this::placeIn);
         verbs.routed(
@@ -232,9 +236,16 @@ public final class ReadHandlers implements VerbTable.Feature {
                                                 sink.entries())));
     }
 
-    private void readKey(TopicMetadata topic, RecordCommand.ReadKey read, Call<Reply> call) {
-        var scan =
-                new KeyScan(segments, keys, topic, read.key(), read.fromOffset(), read.maxBytes());
+    private static RecordCommand.ReadKey limited(RecordCommand.ReadKey read, int bytes) {
+        return new RecordCommand.ReadKey(read.topic(), read.fromOffset(), bytes, read.key());
+    }
+
+    private void readKey(
+            TopicMetadata topic,
+            RecordCommand.ReadKey read,
+            boolean spansSegments,
+            Call<Reply> call) {
+        var scan = new KeyScan(segments, keys, topic, read, spansSegments);
         call.completeWith(
                 scan.run(metadata.view(), call.isForwarded()).thenApply(KeyPage::toReply));
     }

@@ -11,6 +11,7 @@ import io.walrus.node.storage.read.RecordSink;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordFormat;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -28,12 +29,13 @@ final class KeyFilter implements RecordSink {
 
     private final ByteBuffer key;
     private final int scannedBytesMax;
-    private final EntryCollector matches;
+    private final TopicMetadata topic;
+    private final boolean spansSegments;
+    private final List<Buffer> matches = new ArrayList<>();
+    private final List<Integer> segments = new ArrayList<>();
+    private int matchedBytesLeft;
     private long scannedBytes;
     private boolean isFull;
-
-    /** The segment number in the places of all matches, or 0 before the first. */
-    private int matchedSegment;
 
     private SegmentMetadata segment;
     private long base;
@@ -41,13 +43,12 @@ final class KeyFilter implements RecordSink {
     private int entriesMax;
     private @Nullable ScannedKeys seen;
 
-    KeyFilter(TopicMetadata topic, Buffer key, int scannedBytesMax) {
+    KeyFilter(TopicMetadata topic, Buffer key, int scannedBytesMax, boolean spansSegments) {
+        this.topic = topic;
+        this.spansSegments = spansSegments;
         this.key = ByteBuffer.wrap(key.getBytes());
         this.scannedBytesMax = scannedBytesMax;
-        int bytesMax = Math.min(scannedBytesMax, MATCHED_BYTES_MAX);
-        this.matches =
-                EntryCollector.of(EntryForm.PLACED, Command.BATCH_ENTRIES_MAX, bytesMax)
-                        .placedIn(topic);
+        this.matchedBytesLeft = Math.min(scannedBytesMax, MATCHED_BYTES_MAX);
         this.segment = topic.firstSegment();
     }
 
@@ -69,11 +70,6 @@ final class KeyFilter implements RecordSink {
     }
 
     @Override
-    public void startSegment(SegmentMetadata current) {
-        matches.startSegment(current);
-    }
-
-    @Override
     public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
         if (isFull || base + offset >= rangeEnd) {
             return false;
@@ -82,7 +78,7 @@ final class KeyFilter implements RecordSink {
         if (EntryHeader.isRecord(stored) && (stored.get(body) & RecordFormat.KEY) != 0) {
             int start = RecordFormat.keyStart(stored, body);
             int end = RecordFormat.keyEnd(stored, body);
-            if (isKey(stored, start, end) && !tryCopy(offset, appendedMillis, stored)) {
+            if (isKey(stored, start, end) && !tryCopy(offset, appendedMillis, stored, body)) {
                 isFull = true;
                 return false;
             }
@@ -104,6 +100,11 @@ final class KeyFilter implements RecordSink {
     }
 
     @Override
+    public boolean staysOnWorker() {
+        return true;
+    }
+
+    @Override
     public boolean wantsReadAhead() {
         return seen != null;
     }
@@ -113,18 +114,23 @@ final class KeyFilter implements RecordSink {
         return (int) Math.max(0, scannedBytesMax - scannedBytes);
     }
 
-    /** The records with the key, which are all in one part of the segment. */
     List<Buffer> matches() {
-        return matches.entries();
+        return matches;
     }
 
+    /** The segment number in the place of each match. */
+    List<Integer> segments() {
+        return segments;
+    }
+
+    /** That of the first match, or 0 if there is none. */
     int matchedSegment() {
-        return matchedSegment;
+        return segments.isEmpty() ? 0 : segments.get(0);
     }
 
     /** Whether a record at this place could join the matches. */
     boolean mayMatchAt(CursorPosition place) {
-        return matchedSegment == 0 || matchedSegment == place.segment();
+        return spansSegments || segments.isEmpty() || matchedSegment() == place.segment();
     }
 
     boolean isFull() {
@@ -139,12 +145,22 @@ final class KeyFilter implements RecordSink {
         return end - start == key.remaining() && stored.slice(start, end - start).equals(key);
     }
 
-    private boolean tryCopy(long offset, long appendedMillis, ByteBuffer stored) {
+    private boolean tryCopy(long offset, long appendedMillis, ByteBuffer stored, int body) {
         CursorPosition place = segment.placeOf(offset);
-        if (!mayMatchAt(place) || !matches.offer(offset, appendedMillis, stored)) {
+        int length = stored.limit() - body;
+        boolean fits =
+                matches.isEmpty()
+                        || (length <= matchedBytesLeft
+                                && matches.size() < Command.BATCH_ENTRIES_MAX);
+        if (!fits || !mayMatchAt(place)) {
             return false;
         }
-        matchedSegment = place.segment();
+        var copy = EntryCollector.of(EntryForm.PLACED, 1, length).placedIn(topic);
+        copy.startSegment(segment);
+        copy.offer(offset, appendedMillis, stored);
+        matches.addAll(copy.entries());
+        segments.add(place.segment());
+        matchedBytesLeft -= length;
         return true;
     }
 }

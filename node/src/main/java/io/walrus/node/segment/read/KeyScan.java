@@ -1,6 +1,5 @@
 package io.walrus.node.segment.read;
 
-import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.KeyPage;
 import io.walrus.internal.KeyPage.Gap;
 import io.walrus.metadata.ClusterMetadata;
@@ -17,6 +16,7 @@ import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.Stages;
+import io.walrus.protocol.RecordCommand;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -40,8 +40,8 @@ public final class KeyScan {
     private final SegmentReader segments;
     private final KeyIndex index;
     private final TopicMetadata topic;
-    private final Buffer key;
-    private final int bytesMax;
+    private final PeerQuestion<KeyPage> question;
+    private final boolean spansSegments;
     private final long from;
     private final SegmentMetadata first;
     private final KeyFilter filter;
@@ -65,17 +65,21 @@ public final class KeyScan {
             SegmentReader segments,
             KeyIndex index,
             TopicMetadata topic,
-            Buffer key,
-            long fromOffset,
-            int bytesMax) {
+            RecordCommand.ReadKey read,
+            boolean spansSegments) {
         this.segments = segments;
         this.topic = topic;
-        this.key = key;
-        this.bytesMax = Math.min(bytesMax, KeyPage.SCANNED_BYTES_MAX);
-        this.from = topic.afterRemovedHoles(fromOffset);
+        this.spansSegments = spansSegments;
+        this.question = PeerQuestion.readKey(read, spansSegments);
+        this.from = topic.afterRemovedHoles(read.fromOffset());
         this.index = index;
         this.first = TopicOffsets.segmentAt(topic, from);
-        this.filter = new KeyFilter(topic, key, this.bytesMax);
+        this.filter =
+                new KeyFilter(
+                        topic,
+                        read.key(),
+                        Math.min(read.maxBytes(), KeyPage.SCANNED_BYTES_MAX),
+                        spansSegments);
         this.next = from;
         this.segment = first;
     }
@@ -90,7 +94,7 @@ public final class KeyScan {
         if (segment.isGivenUp()) {
             return skipTo(segment.endOffset().orElseThrow(), Gap.LOST);
         }
-        var question = PeerQuestion.readKey(topic.name(), from, bytesMax, key);
+
         return isForwarded ? scan(true) : segments.delegate(stored(), question, () -> scan(false));
     }
 
@@ -110,7 +114,7 @@ public final class KeyScan {
     /** Completes with whether the page continues. */
     private CompletionStage<Boolean> takeStep(boolean isForwarded) {
         if (next >= candidates.scannedEnd()) {
-            return index.find(topic, filter.keyHash(), next, this::endOfSegmentAt)
+            return index.find(topic, filter.keyHash(), next, this::endOfPageAt)
                     .thenApply(this::continueWith);
         }
         long target = candidates.firstFrom(next);
@@ -202,11 +206,20 @@ public final class KeyScan {
     private KeyPage page(Gap gap) {
         int number = Math.max(first.number(), filter.matchedSegment());
         return new KeyPage(
-                topic.id(), number, filter.matches(), next, filter.scannedBytes(), isAtEnd, gap);
+                topic.id(),
+                number,
+                filter.matches(),
+                next,
+                filter.scannedBytes(),
+                isAtEnd,
+                gap,
+                spansSegments ? filter.segments() : List.of());
     }
 
-    private long endOfSegmentAt(long offset) {
-        return TopicOffsets.segmentAt(topic, offset).endOffset().orElse(Long.MAX_VALUE);
+    private long endOfPageAt(long offset) {
+        return spansSegments
+                ? Long.MAX_VALUE
+                : TopicOffsets.segmentAt(topic, offset).endOffset().orElse(Long.MAX_VALUE);
     }
 
     private StoredSegment stored() {

@@ -1,6 +1,5 @@
 package io.walrus.node.segment.read;
 
-import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.KeyPage;
 import io.walrus.internal.backup.DigestReply;
 import io.walrus.metadata.NodeMetadata;
@@ -40,9 +39,11 @@ public record PeerQuestion<T>(
                 offset -> true);
     }
 
-    static PeerQuestion<KeyPage> readKey(String partition, long from, int bytesMax, Buffer key) {
-        var request = new RecordCommand.ReadKey(partition, from, bytesMax, key);
-        return new PeerQuestion<>(request, KeyPage::of, KeyPage::isAtEnd);
+    static PeerQuestion<KeyPage> readKey(RecordCommand.ReadKey read, boolean spansSegments) {
+        return new PeerQuestion<>(
+                spansSegments ? new RecordCommand.History(read) : read,
+                KeyPage::of,
+                KeyPage::isAtEnd);
     }
 
     CompletionStage<T> ask(

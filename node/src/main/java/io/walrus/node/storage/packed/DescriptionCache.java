@@ -85,7 +85,7 @@ public final class DescriptionCache {
     private final Ticker ticker;
     private long limitBytes = LIMIT_BYTES_DEFAULT;
 
-    DescriptionCache(Scheduler scheduler) {
+    public DescriptionCache(Scheduler scheduler) {
         this.ticker = Ticker.started(scheduler, TICK_MILLIS, this::dropUnused);
     }
 

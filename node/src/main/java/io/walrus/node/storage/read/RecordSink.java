@@ -122,6 +122,14 @@ public interface RecordSink {
         return true;
     }
 
+    /**
+     * Whether a read that the end of the previous one starts on a storage worker should run there
+     * at once.
+     */
+    default boolean staysOnWorker() {
+        return false;
+    }
+
     /** Keeps another node from sending entries that the sink would refuse. */
     default Reach reach() {
         return Reach.SEGMENT;

@@ -44,6 +44,9 @@ public final class SegmentReads implements CopyReads {
     /** So does a read that has to decompress more bytes than this. */
     private static final int EXPANDED_AT_ONCE_BYTES_MAX = 64 << 10;
 
+    /** The sink whose read this worker is completing. */
+    private static final ThreadLocal<RecordSink> COMPLETING = new ThreadLocal<>();
+
     private final Wal wal;
     private final SegmentLog log;
     private final PackedSegments packed;
@@ -135,8 +138,26 @@ public final class SegmentReads implements CopyReads {
             return CompletableFuture.failedFuture(new CompletionException(refused));
         }
         return CompletableFuture.supplyAsync(
-                        () -> readOnWorker(segment, offset, sink, requireHeld), workers)
+                        () -> readOnWorker(segment, offset, sink, requireHeld), workerFor(sink))
                 .thenCompose(Function.identity());
+    }
+
+    private Executor workerFor(RecordSink sink) {
+        if (!sink.staysOnWorker()) {
+            return workers;
+        }
+        return sink == COMPLETING.get()
+                ? Runnable::run
+                : read -> workers.execute(() -> runFor(sink, read));
+    }
+
+    private static void runFor(RecordSink sink, Runnable read) {
+        COMPLETING.set(sink);
+        try {
+            read.run();
+        } finally {
+            COMPLETING.remove();
+        }
     }
 
     /**
