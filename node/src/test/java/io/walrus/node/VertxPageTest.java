@@ -168,7 +168,10 @@ class VertxPageTest {
     void blockingHandlersUseABlockingWorker() throws IOException {
         assertThat(snippets())
                 .map(Named::getPayload)
-                .anyMatch(snippet -> snippet.contains(".blocking().group("))
+                .anyMatch(
+                        snippet ->
+                                snippet.contains(".blocking().topic(")
+                                        && snippet.contains(".work("))
                 .noneMatch(snippet -> snippet.contains("-> vertx.executeBlocking("));
     }
 
