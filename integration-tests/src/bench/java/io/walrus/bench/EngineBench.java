@@ -1,6 +1,5 @@
 package io.walrus.bench;
 
-import io.walrus.bench.servers.KeysBench;
 import io.walrus.bench.aging.AgingBench;
 import io.walrus.bench.child.Findings;
 import io.walrus.bench.engine.Engines;
@@ -9,13 +8,13 @@ import io.walrus.bench.kafka.DiskBench;
 import io.walrus.bench.kafka.KafkaBench;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.WarmMemory;
+import io.walrus.bench.servers.KeysBench;
 import io.walrus.bench.servers.ServersBench;
 import io.walrus.bench.sick.SickBench;
 import io.walrus.bench.teams.TeamsBench;
 import io.walrus.bench.tiering.TieringBench;
 import io.walrus.bench.topics.TopicsBench;
 import io.walrus.bench.wire.WireBench;
-
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;

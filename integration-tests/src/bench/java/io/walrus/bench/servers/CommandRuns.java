@@ -1,35 +1,35 @@
 package io.walrus.bench.servers;
 
+import io.nats.client.Connection;
+import io.nats.client.JetStream;
+import io.nats.client.JetStreamApiException;
+import io.nats.client.JetStreamManagement;
 import io.nats.client.JetStreamOptions;
-import java.time.Duration;
-import java.util.Map;
-import java.nio.charset.StandardCharsets;
-import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
 import io.nats.client.Message;
+import io.nats.client.Nats;
+import io.nats.client.PublishOptions;
 import io.nats.client.Subscription;
+import io.nats.client.api.StreamConfiguration;
+import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.OffsetConflictException;
+import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientOptions;
+import io.walrus.protocol.TopicRecord;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
-import java.io.IOException;
-import io.vertx.core.Vertx;
-import io.walrus.client.WalrusClient;
-import io.walrus.client.WalrusClientOptions;
-import io.walrus.client.OffsetConflictException;
-import io.walrus.protocol.TopicRecord;
-import io.nats.client.Connection;
-import io.nats.client.Nats;
-import io.nats.client.JetStream;
-import io.nats.client.JetStreamManagement;
-import io.nats.client.JetStreamApiException;
-import io.nats.client.PublishOptions;
-import io.nats.client.api.StreamConfiguration;
 
 /**
  * Runs in which writers share one Java client, and each appends only if its own key is unchanged.
@@ -97,15 +97,18 @@ final class CommandRuns {
             String key = "account-" + i;
             writers.add(() -> write(key));
         }
-        sumInParallel(writers); }
+        sumInParallel(writers);
+    }
 
-/** Runs each task on a thread of its own. */
-static long sumInParallel(List<Callable<Long>> tasks) throws IOException, InterruptedException {
-ExecutorService threads = Executors.newFixedThreadPool(tasks.size());
-try {
-long sum = 0;
-for (Future<Long> task : threads.invokeAll(tasks)) { sum += task.get(); }
-return sum;
+    /** Runs each task on a thread of its own. */
+    static long sumInParallel(List<Callable<Long>> tasks) throws IOException, InterruptedException {
+        ExecutorService threads = Executors.newFixedThreadPool(tasks.size());
+        try {
+            long sum = 0;
+            for (Future<Long> task : threads.invokeAll(tasks)) {
+                sum += task.get();
+            }
+            return sum;
         } catch (ExecutionException failed) {
             throw new IOException(failed.getCause());
         } finally {
@@ -176,16 +179,20 @@ return sum;
     /** Each key is a subject of the stream. Reads use the direct API, which is the faster one. */
     static final class OfNats implements Client {
 
-        private static final int WRONG_LAST_SEQUENCE = 10_071; private static final Duration PATIENCE = Duration.ofMinutes(1);
+        private static final int WRONG_LAST_SEQUENCE = 10_071;
+        private static final Duration PATIENCE = Duration.ofMinutes(1);
 
         private final Connection connection;
         private final JetStream publisher;
         private final JetStreamManagement streams;
-        private final String stream; private final Map<Thread, Subscription> inboxes = new ConcurrentHashMap<>();
+        private final String stream;
+        private final Map<Thread, Subscription> inboxes = new ConcurrentHashMap<>();
 
         OfNats(int port, String stream) throws Exception {
             this.connection = Nats.connect("nats://127.0.0.1:" + port);
-            this.publisher = connection.jetStream(JetStreamOptions.builder().requestTimeout(PATIENCE).build());
+            this.publisher =
+                    connection.jetStream(
+                            JetStreamOptions.builder().requestTimeout(PATIENCE).build());
             this.streams = connection.jetStreamManagement();
             this.stream = stream;
             streams.updateStream(
@@ -200,28 +207,50 @@ return sum;
             return streams.getLastMessage(stream, stream + "." + key).getSeq();
         }
 
-/** Reads all messages of a key with one request, and returns their sequence numbers. */
-List<Long> readAll(String key) throws InterruptedException {
-Subscription replies = inboxes.computeIfAbsent(Thread.currentThread(), thread -> connection.subscribe(connection.createInbox()));
-String request = "{\"seq\":1,\"batch\":1000,\"next_by_subj\":\"" + stream + "." + key + "\"}";
-connection.publish("$JS.API.DIRECT.GET." + stream, replies.getSubject(), request.getBytes(StandardCharsets.UTF_8));
-var versions = new ArrayList<Long>();
-while (true) {
-Message next = Objects.requireNonNull(replies.nextMessage(PATIENCE), "JetStream did not reply");
-if (next.isStatusMessage()) { return versions; }
-versions.add(Long.valueOf(next.getHeaders().getFirst("Nats-Sequence")));
-}
-}
+        /** Reads all messages of a key with one request, and returns their sequence numbers. */
+        List<Long> readAll(String key) throws InterruptedException {
+            Subscription replies =
+                    inboxes.computeIfAbsent(
+                            Thread.currentThread(),
+                            thread -> connection.subscribe(connection.createInbox()));
+            String request =
+                    "{\"seq\":1,\"batch\":1000,\"next_by_subj\":\"" + stream + "." + key + "\"}";
+            connection.publish(
+                    "$JS.API.DIRECT.GET." + stream,
+                    replies.getSubject(),
+                    request.getBytes(StandardCharsets.UTF_8));
+            var versions = new ArrayList<Long>();
+            while (true) {
+                Message next =
+                        Objects.requireNonNull(
+                                replies.nextMessage(PATIENCE), "JetStream did not reply");
+                if (next.isStatusMessage()) {
+                    return versions;
+                }
+                versions.add(Long.valueOf(next.getHeaders().getFirst("Nats-Sequence")));
+            }
+        }
 
-/** Appends without a condition. Waiting now and then keeps the server from dropping messages. */
-void publish(String key, String event, boolean waits) throws Exception {
-byte[] bytes = event.getBytes(StandardCharsets.UTF_8);
-if (waits) { publisher.publish(stream + "." + key, bytes); } else { connection.publish(stream + "." + key, bytes); }
-}
+        /**
+         * Appends without a condition. Waiting now and then keeps the server from dropping
+         * messages.
+         */
+        void publish(String key, String event, boolean waits) throws Exception {
+            byte[] bytes = event.getBytes(StandardCharsets.UTF_8);
+            if (waits) {
+                publisher.publish(stream + "." + key, bytes);
+            } else {
+                connection.publish(stream + "." + key, bytes);
+            }
+        }
 
         @Override
         public long append(String key, long version) throws Exception {
-            var condition = PublishOptions.builder().streamTimeout(PATIENCE).expectedLastSubjectSequence(version).build();
+            var condition =
+                    PublishOptions.builder()
+                            .streamTimeout(PATIENCE)
+                            .expectedLastSubjectSequence(version)
+                            .build();
             try {
                 return publisher.publish(stream + "." + key, EVENT, condition).getSeqno();
             } catch (JetStreamApiException refused) {

@@ -109,7 +109,8 @@ final class Servers {
 
     /** One NATS server with JetStream. */
     static LogServer nats(Path parent, ServerRow row, Sizes sizes) throws Exception {
-        return natsIn(Files.createTempDirectory(parent, "nats").toAbsolutePath(), row.isDurable(), sizes);
+        return natsIn(
+                Files.createTempDirectory(parent, "nats").toAbsolutePath(), row.isDurable(), sizes);
     }
 
     /** Likewise, with the data that a killed server has left in the directory. */

@@ -48,7 +48,7 @@ final class ScriptedKeyIndexTest {
                 1,
                 script -> {
                     appendRounds(script, 45);
-                    assertThat(indexStreams(script)).as("nobody has read by key").isEmpty();
+                    assertThat(indexStreams(script)).as("no client has read by key").isEmpty();
                     Load first = load(script, "key-17");
                     Load second = load(script, "key-42");
                     assertThat(first.offsets()).isEqualTo(offsetsOf(17, 45));

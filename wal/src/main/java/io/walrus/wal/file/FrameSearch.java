@@ -55,7 +55,6 @@ final class FrameSearch {
 
     /** Returns a frame at or shortly before an offset, or null if the file must be walked. */
     StreamFile.@Nullable FrameStart floor(long offset, Probes probes) throws IOException {
-
         StreamFile.@Nullable FrameStart[] known = probes.forSearchIn(end);
         int lowPosition = FileHeader.BYTES;
         int highPosition = end;

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * omitted offset could cause a wrong answer.
  *
  * <p>A read by key scans the ranges that the index lacks, and adds all keys that it has seen.
- * Nothing else feeds the index, so a partition that nobody reads by key has none, and a lost or
+ * Nothing else feeds the index, so a partition that no client reads by key has none, and a lost or
  * damaged part is rebuilt by the next read. Such a scan stops at an open transaction, so an indexed
  * range never gains a record.
  *
