@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.walrus.internal.PartitionGrowth;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.TieringCommand;
@@ -326,7 +327,11 @@ final class ScriptedCatalogsTest {
                                                         row.copy().filter(copy -> at != 1)))
                                 .toList());
         var history =
-                new StoreContents.History(longer, new TreeMap<>(Map.of(0, longer)), List.of());
+                new StoreContents.History(
+                        longer,
+                        new TreeMap<>(Map.of(0, longer)),
+                        new PartitionGrowth(List.of(1)),
+                        List.of());
         return new AttachPlan(
                 plan.location(),
                 plan.cluster(),
