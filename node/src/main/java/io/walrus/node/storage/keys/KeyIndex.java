@@ -194,7 +194,7 @@ public final class KeyIndex implements MaintainedPart {
         if (partitions.isEmpty()) {
             return;
         }
-        for (String name : change.topics().orElseGet(change.view().topics()::keySet)) {
+        for (String name : change.topics().orElseGet(() -> change.view().topics().keySet())) {
             change.view()
                     .topic(name)
                     .ifPresent(view -> follow(partitions.get(StoredTopic.of(view)), view));
@@ -208,7 +208,7 @@ public final class KeyIndex implements MaintainedPart {
     @Override
     public void monitor() {
         ClusterMetadata view = latest;
-        for (PartitionRuns partition : partitions.values()) {
+        for (PartitionRuns partition : List.copyOf(partitions.values())) {
             if (view != null && partition.topic.isDeletedIn(view)) {
                 partitions.remove(partition.topic);
                 partition.dropAll();
