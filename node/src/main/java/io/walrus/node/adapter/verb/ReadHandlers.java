@@ -245,7 +245,9 @@ public final class ReadHandlers implements VerbTable.Feature {
             RecordCommand.ReadKey read,
             boolean spansSegments,
             Call<Reply> call) {
-        var scan = new KeyScan(segments, keys, topic, read, spansSegments);
+        var request =
+                new KeyScan.Request(read.key(), read.fromOffset(), read.maxBytes(), spansSegments);
+        var scan = new KeyScan(segments, keys, topic, request);
         call.completeWith(
                 scan.run(metadata.view(), call.isForwarded()).thenApply(KeyPage::toReply));
     }

@@ -1,5 +1,6 @@
 package io.walrus.node.segment.read;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.KeyPage;
 import io.walrus.internal.KeyPage.Gap;
 import io.walrus.metadata.ClusterMetadata;
@@ -16,7 +17,6 @@ import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.task.Failures;
 import io.walrus.node.task.Stages;
-import io.walrus.protocol.RecordCommand;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -36,6 +36,11 @@ public final class KeyScan {
 
     private static final CompletionStage<Boolean> PAGE_ENDS =
             CompletableFuture.completedStage(false);
+
+    /**
+     * @param spansSegments whether one page may have records of several segments
+     */
+    public record Request(Buffer key, long fromOffset, int bytesMax, boolean spansSegments) {}
 
     private final SegmentReader segments;
     private final KeyIndex index;
@@ -61,16 +66,11 @@ public final class KeyScan {
      */
     private long awaitedOffset = -1;
 
-    public KeyScan(
-            SegmentReader segments,
-            KeyIndex index,
-            TopicMetadata topic,
-            RecordCommand.ReadKey read,
-            boolean spansSegments) {
+    public KeyScan(SegmentReader segments, KeyIndex index, TopicMetadata topic, Request read) {
         this.segments = segments;
         this.topic = topic;
-        this.spansSegments = spansSegments;
-        this.question = PeerQuestion.readKey(read, spansSegments);
+        this.spansSegments = read.spansSegments();
+        this.question = PeerQuestion.readKey(topic.name(), read);
         this.from = topic.afterRemovedHoles(read.fromOffset());
         this.index = index;
         this.first = TopicOffsets.segmentAt(topic, from);
@@ -78,7 +78,7 @@ public final class KeyScan {
                 new KeyFilter(
                         topic,
                         read.key(),
-                        Math.min(read.maxBytes(), KeyPage.SCANNED_BYTES_MAX),
+                        Math.min(read.bytesMax(), KeyPage.SCANNED_BYTES_MAX),
                         spansSegments);
         this.next = from;
         this.segment = first;

@@ -39,9 +39,12 @@ public record PeerQuestion<T>(
                 offset -> true);
     }
 
-    static PeerQuestion<KeyPage> readKey(RecordCommand.ReadKey read, boolean spansSegments) {
+    static PeerQuestion<KeyPage> readKey(String partition, KeyScan.Request request) {
+        var read =
+                new RecordCommand.ReadKey(
+                        partition, request.fromOffset(), request.bytesMax(), request.key());
         return new PeerQuestion<>(
-                spansSegments ? new RecordCommand.History(read) : read,
+                request.spansSegments() ? new RecordCommand.History(read) : read,
                 KeyPage::of,
                 KeyPage::isAtEnd);
     }
