@@ -110,7 +110,8 @@ final class Node {
                         cluster.machine(process.id).fsync.orElse(setup.fsync()),
                         setup.segmentEntries(),
                         1 << 20,
-                        1,
+                        // This only lets one node compress several segments at once.
+                        process.id == 3 ? 12 : 1,
                         setup.backend(),
                         setup.rewriting().packingOf(process.id));
         this.store =

@@ -20,9 +20,6 @@ public record MachineSize(int processors, int eventLoopsWanted) {
     /** The default rate of compression is for this many processors. */
     private static final int PROCESSORS_PER_RATE = 8;
 
-    /** One thread compresses, and would not reach a higher multiple. */
-    private static final int RATE_FACTOR_MAX = 4;
-
     /** Throws {@link IllegalArgumentException} if the system property is invalid. */
     public static MachineSize ofThisJvm() {
         return new MachineSize(
@@ -57,7 +54,7 @@ public record MachineSize(int processors, int eventLoopsWanted) {
     /** Returns the defaults of a node that has the machine to itself, unlike an embedded one. */
     public OptionValues defaults() {
         int workers = Math.max((int) NodeOption.STORAGE_WORKERS.byDefault(), processors / 2);
-        int rateFactor = Math.max(1, Math.min(RATE_FACTOR_MAX, processors / PROCESSORS_PER_RATE));
+        int rateFactor = Math.max(1, processors / PROCESSORS_PER_RATE);
         long rate = rateFactor * (long) NodeOption.COMPRESSION_RATE.byDefault();
         return OptionValues.of(
                 Map.of(NodeOption.STORAGE_WORKERS, workers, NodeOption.COMPRESSION_RATE, rate));

@@ -284,7 +284,7 @@ public enum NodeOption {
                             32L << 20,
                             "Maximum amount of sealed data per second that this node compresses, or"
                                     + " eight times as much while nothing is appended; 0 turns"
-                                    + " compression off. A standalone node has the default for every eight processors, up to 32")
+                                    + " compression off. A standalone node has the default for every eight processors")
                     .range(
                             "compression rate",
                             0,

@@ -331,6 +331,10 @@ public final class SegmentStore {
         return packed;
     }
 
+    public int workerCount() {
+        return options.workers();
+    }
+
     public PackOptions packOptions() {
         return options.packing();
     }

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class MachineSizeTest {
 
     @ParameterizedTest
-    @CsvSource({"1, 1, 2, 4, 32", "2, 1, 2, 4, 32", "16, 12, 12, 8, 64", "64, 48, 12, 32, 128"})
+    @CsvSource({"1, 1, 2, 4, 32", "2, 1, 2, 4, 32", "16, 12, 12, 8, 64", "64, 48, 12, 32, 256"})
     void defaultsGrowWithTheMachine(
             int processors, int loops, int connections, int workers, long mibPerSecond) {
         var machine = new MachineSize(processors, 0);

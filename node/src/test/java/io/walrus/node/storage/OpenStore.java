@@ -41,6 +41,10 @@ public final class OpenStore implements AutoCloseable {
     }
 
     public static OpenStore in(Path dir, Executor workers, PackOptions packing) {
+        return in(dir, workers, 1, packing);
+    }
+
+    public static OpenStore in(Path dir, Executor workers, int workerCount, PackOptions packing) {
         var store =
                 new SegmentStore(
                         new StorageOptions(
@@ -48,7 +52,7 @@ public final class OpenStore implements AutoCloseable {
                                 FsyncPolicy.none(),
                                 SEGMENT_ENTRIES,
                                 1 << 20,
-                                1,
+                                workerCount,
                                 Backend.AUTO,
                                 packing),
                         (segment, epoch) -> true,

@@ -25,7 +25,9 @@ import io.walrus.node.task.Pace;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Stages;
 import io.walrus.wal.WalOptions;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -36,9 +38,9 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compresses this node's copies of sealed segments, one at a time and at a limited rate. A segment
- * that stays as it is gets a description instead, even if compression is off. It learns of them
- * from the changes of the metadata, the first of which names all topics.
+ * Compresses this node's copies of sealed segments, at a limited total rate. A segment that stays
+ * as it is gets a description instead, even if compression is off. It learns of them from the
+ * changes of the metadata, the first of which names all topics.
  *
  * <p>Any thread may call; nothing blocks. The lock guards the queue and the counters.
  */
@@ -54,6 +56,12 @@ public final class SegmentPacker extends JobRunner {
 
     /** Room for a description, which is usually much smaller. */
     private static final long DESCRIPTION_BYTES = 1 << 20;
+
+    /** Most workers stay free for requests. */
+    private static final int WORKERS_PER_JOB = 4;
+
+    /** About twice what a job needs for its blocks and its output. */
+    private static final long MEMORY_BYTES_PER_JOB = 2 << 20;
 
     private enum Work {
         PACK,
@@ -72,7 +80,7 @@ public final class SegmentPacker extends JobRunner {
     private final Pace pace;
     private final ChangedSegments changed = new ChangedSegments();
 
-    /** The first one is being packed. */
+    /** The first ones are being packed. */
     private final Set<StoredSegment> pending = new LinkedHashSet<>();
 
     private long packedSegments;
@@ -201,16 +209,46 @@ public final class SegmentPacker extends JobRunner {
             dequeue(segment);
             return after(0);
         }
+        List<Task> others = tasksBeside(task.get());
+        var attempts = new ArrayList<CompletionStage<Long>>();
+        attempts.add(attempt(task.get(), true));
+        others.forEach(other -> attempts.add(attempt(other, false)));
+        return Stages.all(attempts).thenApply(done -> 0L);
+    }
+
+    /** Returns the next tasks, as far as the workers, the memory and the disk allow. */
+    private List<Task> tasksBeside(Task first) {
+        long jobs =
+                Math.min(
+                        store.workerCount() / WORKERS_PER_JOB,
+                        memory.limitBytes() / MEMORY_BYTES_PER_JOB);
+        var tasks = new ArrayList<Task>();
+        long roomBytes = 0;
+        for (StoredSegment segment : dueAfterFirst(jobs)) {
+            Task task = taskFor(segment).orElse(null);
+            if (task != null) {
+                roomBytes += roomFor(task);
+                if (store.disk().hasProbed()
+                        && store.disk().hasRoomFor(roomFor(first) + roomBytes)) {
+                    tasks.add(task);
+                }
+            }
+        }
+        return tasks;
+    }
+
+    private CompletionStage<Long> attempt(Task task, boolean isFirst) {
+        StoredSegment segment = task.segment();
         return outcomes.attempt(
                         segment.toString(),
                         segment.topic().name(),
                         () -> taskFor(segment).isPresent(),
-                        () -> run(task.get()))
+                        () -> run(task, isFirst))
                 .handle((done, failure) -> afterAttempt(segment, failure));
     }
 
     /** A follower may not have heard of the seal, and must not store further entries. */
-    private CompletionStage<Void> run(Task task) {
+    private CompletionStage<Void> run(Task task, boolean isFirst) {
         StoredSegment segment = task.segment();
         long count = task.count();
         CompletionStage<Void> sealed =
@@ -224,6 +262,9 @@ public final class SegmentPacker extends JobRunner {
                 task.work() == Work.PACK
                         ? store.packJob(segment, count, reserved)
                         : store.replicas().describeJob(segment, count);
+        if (!isFirst && job instanceof PackJob packing) {
+            packing.stayWithinBudget();
+        }
         return sealed.thenCompose(done -> requireRoom(task))
                 .thenCompose(done -> runSteps(task, job))
                 .exceptionallyCompose(
@@ -237,12 +278,16 @@ public final class SegmentPacker extends JobRunner {
     }
 
     /** Both forms and a preallocated file exist for a while, and appends must not lack space. */
-    private CompletionStage<Void> requireRoom(Task task) {
+    private long roomFor(Task task) {
         long written =
                 task.work() == Work.PACK
                         ? store.packed().storedBytes(task.segment())
                         : DESCRIPTION_BYTES;
-        long bytes = written + Math.min(2 * written, WalOptions.FILE_BYTES_DEFAULT);
+        return written + Math.min(2 * written, WalOptions.FILE_BYTES_DEFAULT);
+    }
+
+    private CompletionStage<Void> requireRoom(Task task) {
+        long bytes = roomFor(task);
         CompletionStage<Void> probed =
                 store.disk().hasProbed() && store.disk().hasRoomFor(bytes)
                         ? CompletableFuture.completedStage(null)
@@ -333,5 +378,9 @@ public final class SegmentPacker extends JobRunner {
 
     private synchronized Optional<StoredSegment> firstDue() {
         return pending.isEmpty() ? Optional.empty() : Optional.of(pending.iterator().next());
+    }
+
+    private synchronized List<StoredSegment> dueAfterFirst(long total) {
+        return pending.stream().limit(total).skip(1).toList();
     }
 }

@@ -31,7 +31,9 @@ public final class PackJob implements SegmentJob {
         RUNNING,
         PACKED,
         /** The segment does not compress, or has an entry that is too large for the memory. */
-        LEFT_ALONE
+        LEFT_ALONE,
+        /** Other work holds the memory that an entry needs, so a later job must start again. */
+        POSTPONED
     }
 
     private final Wal wal;
@@ -45,6 +47,7 @@ public final class PackJob implements SegmentJob {
 
     private @Nullable PackedWriter writer;
     private State state = State.RUNNING;
+    private boolean mayExceedBudget = true;
     private long next;
     private long entryBytes;
     private long logicalBytes;
@@ -71,6 +74,11 @@ public final class PackJob implements SegmentJob {
         this.segment = segment;
         this.count = count;
         this.memory = memory;
+    }
+
+    /** Only one job at a time may take memory that others hold. Call this before the first step. */
+    public void stayWithinBudget() {
+        mayExceedBudget = false;
     }
 
     public State state() {
@@ -157,6 +165,10 @@ public final class PackJob implements SegmentJob {
         if (stored.remaining() > options.blockBytes() && needed > memory.bytes()) {
             if (needed > memory.budget().limitBytes()) {
                 leaveAlone();
+                return false;
+            }
+            if (!mayExceedBudget && !memory.tryAdd(needed - memory.bytes())) {
+                state = State.POSTPONED;
                 return false;
             }
             memory.resize(needed);

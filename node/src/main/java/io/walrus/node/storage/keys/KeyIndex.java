@@ -12,6 +12,7 @@ import io.walrus.node.storage.packed.DescriptionCache;
 import io.walrus.node.task.MaintainedPart;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;

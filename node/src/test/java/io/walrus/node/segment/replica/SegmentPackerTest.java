@@ -28,6 +28,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class SegmentPackerTest {
 
@@ -36,6 +38,7 @@ final class SegmentPackerTest {
     @TempDir private Path dir;
     private final FakeMetadata metadata = new FakeMetadata();
     private final ManualScheduler scheduler = new ManualScheduler();
+    private final MemoryBudget memory = new MemoryBudget(8 << 20);
     private long appendedBytes;
     private final AppendLoad load = new AppendLoad(scheduler, () -> appendedBytes, () -> false);
 
@@ -92,6 +95,38 @@ final class SegmentPackerTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"4,1", "12,3", "64,4"})
+    void jobsFollowTheWorkersAndTheMemory(int workers, int jobs) {
+        assertThat(peakBytesToPack(workers, 20_000))
+                .isEqualTo(jobs * 5L * PackOptions.DEFAULTS.blockBytes());
+    }
+
+    @Test
+    void jobsWithLargeEntriesTakeTurns() {
+        assertThat(peakBytesToPack(12, 1_000_000)).isBetween(5_000_000L, memory.limitBytes());
+    }
+
+    private long peakBytesToPack(int workers, int entryBytes) {
+        try (OpenStore open = OpenStore.in(dir, Runnable::run, workers, PackOptions.DEFAULTS)) {
+            for (int topic = 0; topic < 6; topic++) {
+                sealSegment(open, "events-" + topic, entryBytes);
+            }
+            open.store().disk().check().toCompletableFuture().join();
+            SegmentPacker packer = packer(open);
+            tickerOf(packer).tick();
+            long peakBytes = 0;
+            for (int millis = 0; millis < 2_000; millis++) {
+                advance(1);
+                peakBytes = Math.max(peakBytes, memory.usedBytes());
+            }
+            assertThat(packer.report().segments()).isEqualTo(6);
+            assertThat(packer.report().failures()).isZero();
+            assertThat(memory.usedBytes()).isZero();
+            return peakBytes;
+        }
+    }
+
     private void advance(int millis) {
         for (int i = 0; i < millis; i++) {
             appendedBytes += 1 << 20;
@@ -100,13 +135,16 @@ final class SegmentPackerTest {
     }
 
     private SegmentPacker packer(OpenStore open) {
-        var packer =
-                new SegmentPacker(SELF, metadata, open.store(), new MemoryBudget(8 << 20), load);
+        var packer = new SegmentPacker(SELF, metadata, open.store(), memory, load);
         packer.onChange(ViewChange.whole(metadata.view()));
         return packer;
     }
 
     private void sealSegment(OpenStore open, String name) {
+        sealSegment(open, name, 20_000);
+    }
+
+    private void sealSegment(OpenStore open, String name, int bytes) {
         metadata.apply(new MetadataCommand.CreateTopic(name, Placement.single(1)));
         TopicMetadata topic = metadata.view().topic(name).orElseThrow();
         StoredSegment segment = StoredSegment.of(topic, 1);
@@ -117,7 +155,7 @@ final class SegmentPackerTest {
                         topic.epoch(),
                         DurableQuorum.of(1, List.of(1), 1),
                         ReplicaFeed.NONE);
-        open.append(segment, "entry".repeat(4_000));
+        open.append(segment, "entry".repeat(bytes / 5));
         open.store().writers().seal(segment).toCompletableFuture().join();
         var seal =
                 new MetadataCommand.SealReplicated(
