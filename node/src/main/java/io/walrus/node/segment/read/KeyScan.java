@@ -37,9 +37,7 @@ public final class KeyScan {
     private static final CompletionStage<Boolean> PAGE_ENDS =
             CompletableFuture.completedStage(false);
 
-    /**
-     * @param spansSegments whether one page may have records of several segments
-     */
+    /** What to read, and whether one page may have records of several segments. */
     public record Request(Buffer key, long fromOffset, int bytesMax, boolean spansSegments) {}
 
     private final SegmentReader segments;
