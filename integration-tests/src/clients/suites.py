@@ -209,6 +209,8 @@ class Librdkafka(Suite):
     share_groups = False
     # A failed subtest ends its test, so the subtests of these run one by one.
     SPLIT = ("0081", "0103", "0113", "0137")
+    # Some tests of librdkafka's own mock broker lack the flag, and one of them asserts timings.
+    WITHOUT_BROKER = r"TEST_F_(LOCAL|MANUAL)|^\d+_\w+_mock,"
 
     def __init__(self, protocol: str = "classic", scenario: str = "default", segment_entries: int | None = None):
         super().__init__()
@@ -228,7 +230,7 @@ class Librdkafka(Suite):
     def applies(self, row: str) -> bool:
         scenarios = re.search(r'\.scenario = "(.+?)"', row)
         return (self.scenario in (scenarios[1] if scenarios else "default")
-                and ("share_consumer" in row) == self.share_groups and not re.search("TEST_F_(LOCAL|MANUAL)", row))
+                and ("share_consumer" in row) == self.share_groups and not re.search(self.WITHOUT_BROKER, row))
 
     def tests(self) -> list[str]:
         numbers = dict.fromkeys(name[:4] for name in self.names)
