@@ -13,6 +13,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
+import java.util.Optional;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -108,8 +109,9 @@ final class LocalSession {
      */
     void ask(Command command, boolean isApart, Consumer<Reply> answer) {
         long bytes = command.entryBytes();
-        if (bytes > options.frameBytesMax()) {
-            answer.accept(tooLarge(options, bytes));
+        Optional<Reply.Err> tooLarge = refusalOfSize(options, bytes);
+        if (tooLarge.isPresent()) {
+            answer.accept(tooLarge.get());
             return;
         }
         boolean hasRoom = reserve(bytes);
@@ -307,11 +309,15 @@ final class LocalSession {
         return finished.future();
     }
 
-    static Reply.Err tooLarge(ProtocolOptions options, long bytes) {
-        return new Reply.Err(
-                ErrorCode.TOO_LARGE,
-                "a request must be at most %d bytes, got %d; raise the node's frameBytesMax"
-                        .formatted(options.frameBytesMax(), bytes));
+    static Optional<Reply.Err> refusalOfSize(ProtocolOptions options, long bytes) {
+        if (bytes <= options.frameBytesMax()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Reply.Err(
+                        ErrorCode.TOO_LARGE,
+                        "a request must be at most %d bytes, got %d; raise the node's frameBytesMax"
+                                .formatted(options.frameBytesMax(), bytes)));
     }
 
     private Reply busy() {

@@ -69,9 +69,7 @@ public final class LocalTransport implements CommandTransport, InProcessLink {
 
     @Override
     public Optional<Reply.Err> refusalOfEntry(long bytes) {
-        return bytes > options.frameBytesMax()
-                ? Optional.of(LocalSession.tooLarge(options, bytes))
-                : Optional.empty();
+        return LocalSession.refusalOfSize(options, bytes);
     }
 
     @Override

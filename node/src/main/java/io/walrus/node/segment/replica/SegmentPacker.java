@@ -260,11 +260,8 @@ public final class SegmentPacker extends JobRunner {
         Reservation reserved = memory.newReservation();
         SegmentJob job =
                 task.work() == Work.PACK
-                        ? store.packJob(segment, count, reserved)
+                        ? store.packJob(segment, count, reserved).mayExceedBudget(isFirst)
                         : store.replicas().describeJob(segment, count);
-        if (!isFirst && job instanceof PackJob packing) {
-            packing.stayWithinBudget();
-        }
         return sealed.thenCompose(done -> requireRoom(task))
                 .thenCompose(done -> runSteps(task, job))
                 .exceptionallyCompose(

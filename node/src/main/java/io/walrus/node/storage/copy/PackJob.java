@@ -77,8 +77,9 @@ public final class PackJob implements SegmentJob {
     }
 
     /** Only one job at a time may take memory that others hold. Call this before the first step. */
-    public void stayWithinBudget() {
-        mayExceedBudget = false;
+    public PackJob mayExceedBudget(boolean isAllowed) {
+        mayExceedBudget = isAllowed;
+        return this;
     }
 
     public State state() {
