@@ -2,11 +2,14 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Partitioner;
+import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +18,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,22 +36,30 @@ final class KeyConditions {
     /** Nodes that disagree about a topic must not keep a load from ending. */
     private static final int LAYOUTS_TRIED_MAX = 3;
 
-    private record Returned(String topic, UUID keyDigest, long offset) {
+    private record Returned(String topic, String key, long offset) {
+        /** It is shorter than a digest, so that the two cannot be confused. */
+        private static final int KEPT_KEY_BYTES_MAX = 32;
+
         /** Keys may be large, and many get the same offset, so a short hash would confuse them. */
         Returned(String topic, Buffer key, long offset) {
-            this(topic, UUID.nameUUIDFromBytes(key.getBytes()), offset);
+            this(
+                    topic,
+                    key.length() <= KEPT_KEY_BYTES_MAX
+                            ? key.toString(StandardCharsets.ISO_8859_1)
+                            : UUID.nameUUIDFromBytes(key.getBytes()).toString(),
+                    offset);
         }
     }
 
     private final PartitionCounts counts;
     private final KeyRequests reads;
     private final KeyRequests checks;
-    private final TopicLayouts layouts = new TopicLayouts();
+    private final TopicLayouts layouts;
 
     /** The appends that wait for a check, or have done so. */
     private final Set<Future<?>> delayed = ConcurrentHashMap.newKeySet();
 
-    /** Oldest first, and guarded by this object's lock. */
+    /** Oldest first, and guarded by its own lock. */
     private final Map<Returned, Integer> partitionCounts = new LinkedHashMap<>();
 
     /**
@@ -57,6 +69,7 @@ final class KeyConditions {
         this.counts = counts;
         this.reads = reads;
         this.checks = checks;
+        this.layouts = new TopicLayouts(counts);
     }
 
     /** Checks the arguments of an append, and gives its key to the records that have none. */
@@ -114,29 +127,36 @@ final class KeyConditions {
             int count,
             int triesLeft,
             Function<TopicLayout, Future<KeyLoad.Result>> load) {
+        if (triesLeft == 0) {
+            return Future.failedFuture(disagreement(topic));
+        }
+        Supplier<Future<KeyLoad.Result>> again =
+                () -> loadPartitioned(topic, count, triesLeft - 1, load);
         return layouts.cached(topic, count, reads)
                 .compose(
                         layout -> {
                             Future<KeyLoad.Result> loaded = load.apply(layout);
                             return layouts.confirm(layout, reads)
-                                    .compose(
-                                            isCurrent ->
-                                                    isCurrent || triesLeft == 1
-                                                            ? loaded
-                                                            : loadPartitioned(
-                                                                    topic,
-                                                                    count,
-                                                                    triesLeft - 1,
-                                                                    load));
+                                    .compose(isCurrent -> isCurrent ? loaded : again.get());
                         });
+    }
+
+    private static WalrusClientException disagreement(String topic) {
+        return WalrusClientException.refused(
+                new Command.State(topic),
+                new Reply.Err(
+                        ErrorCode.NO_LEADER,
+                        "the nodes disagree about the partitions of %s, so the key's history could be incomplete; try again"
+                                .formatted(topic)));
     }
 
     private Future<KeyLoad.Result> loadIn(TopicLayout layout, Buffer key, long fromOffset) {
         var load = new KeyLoad(layout, reads, key);
+        if (fromOffset <= 0) {
+            return load.whole(fromOffset);
+        }
         KeyOffset from = recall(layout.topic, key, fromOffset);
-        return fromOffset <= 0
-                ? load.whole(fromOffset)
-                : load.after(from, from.offset() != fromOffset);
+        return load.after(from, from.offset() != fromOffset);
     }
 
     /** Sends a batch, as a {@link PartitionRouter.Append}. */
@@ -187,10 +207,6 @@ final class KeyConditions {
         return Future.join(List.copyOf(delayed)).otherwiseEmpty();
     }
 
-    void forget(String topic) {
-        layouts.forget(topic);
-    }
-
     /** A writer that may not read the topic gets the check of the current partition alone. */
     private Future<Integer> countFor(TopicLayout layout, Buffer key, KeyOffset since) {
         int count = layout.growth.count();
@@ -230,27 +246,30 @@ final class KeyConditions {
                 .recover(failure -> afterLearningFrom(topic, failure));
     }
 
-    private synchronized void remember(String topic, Buffer key, KeyOffset returned) {
-        partitionCounts.put(new Returned(topic, key, returned.offset()), returned.partitions());
-        if (partitionCounts.size() > OFFSETS_MAX) {
-            partitionCounts.remove(partitionCounts.keySet().iterator().next());
+    private void remember(String topic, Buffer key, KeyOffset offset) {
+        var returned = new Returned(topic, key, offset.offset());
+        synchronized (partitionCounts) {
+            partitionCounts.put(returned, offset.partitions());
+            if (partitionCounts.size() > OFFSETS_MAX) {
+                partitionCounts.remove(partitionCounts.keySet().iterator().next());
+            }
         }
     }
 
-    private synchronized KeyOffset recall(String topic, Buffer key, long number) {
+    private KeyOffset recall(String topic, Buffer key, long number) {
         KeyOffset decoded = KeyOffset.decode(number);
-        return decoded.partitions() > 0
-                ? decoded
-                : new KeyOffset(
-                        number, partitionCounts.getOrDefault(new Returned(topic, key, number), 0));
+        if (decoded.partitions() > 0) {
+            return decoded;
+        }
+        var returned = new Returned(topic, key, number);
+        synchronized (partitionCounts) {
+            return new KeyOffset(number, partitionCounts.getOrDefault(returned, 0));
+        }
     }
 
     /** The caller's next read must find the key's new partition. */
     private Future<Long> afterLearningFrom(String topic, Throwable failure) {
         counts.forgetIfDeleted(topic, failure);
-        if (WalrusClientException.hasCode(failure, ErrorCode.NO_TOPIC)) {
-            forget(topic);
-        }
         return failure instanceof OffsetConflictException conflict && conflict.hasTopicGrown()
                 ? counts.lookUp(topic).transform(counted -> Future.failedFuture(failure))
                 : Future.failedFuture(failure);

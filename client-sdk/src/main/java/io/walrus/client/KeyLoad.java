@@ -2,14 +2,13 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.PartitionGrowth;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 
 /**
  * One load of a key from a partitioned topic. If added partitions have moved the key, it first
@@ -34,8 +33,7 @@ final class KeyLoad {
     private final KeyRequests requests;
     private final Buffer key;
     private final KeyRead reads;
-    private final List<Integer> path;
-    private final int current;
+    private final PartitionGrowth.KeyPath path;
 
     /** The records of each former partition that has any, in the order of the path. */
     private final List<List<Entry>> formerRecords = new ArrayList<>();
@@ -49,7 +47,6 @@ final class KeyLoad {
         this.key = key;
         this.reads = new KeyRead(requests, key);
         this.path = layout.growth.pathOf(key);
-        this.current = path.get(path.size() - 1);
     }
 
     /** Reads from 0 or from {@link KeyHistory#REMAINING}. */
@@ -87,17 +84,15 @@ final class KeyLoad {
     }
 
     String partition() {
-        return layout.nameOf(current);
+        return layout.nameOf(path.current());
     }
 
     private Future<?> readFormerPartitions(long fromOffset) {
         Future<?> read = Future.succeededFuture();
-        for (int index : new LinkedHashSet<>(path)) {
-            if (index != current) {
-                read =
-                        read.compose(done -> layout.fenceOf(index, requests))
-                                .compose(fence -> readFormer(index, fence, fromOffset));
-            }
+        for (int index : path.former()) {
+            read =
+                    read.compose(done -> layout.fenceOf(index, requests))
+                            .compose(fence -> readFormer(index, fence, fromOffset));
         }
         return read;
     }
@@ -118,11 +113,13 @@ final class KeyLoad {
     private Future<Result> join(KeyHistory<Entry> own) {
         var parts = new ArrayList<>(formerRecords);
         parts.add(own.entries());
-        boolean hasReturned = Set.copyOf(path).size() < path.size();
         List<Entry> all =
-                hasReturned ? mergedByTime(parts) : parts.stream().flatMap(List::stream).toList();
+                path.hasReturned()
+                        ? mergedByTime(parts)
+                        : parts.stream().flatMap(List::stream).toList();
         Result result = resultOf(all, own.nextOffset(), !formerRecords.isEmpty());
-        boolean hasJustMoved = !all.isEmpty() && all.get(all.size() - 1).partition() != current;
+        boolean hasJustMoved =
+                !all.isEmpty() && all.get(all.size() - 1).partition() != path.current();
         return hasJustMoved ? Future.all(agedFences).map(result) : Future.succeededFuture(result);
     }
 

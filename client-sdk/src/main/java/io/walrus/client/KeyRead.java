@@ -132,17 +132,15 @@ final class KeyRead {
             } else {
                 requests.hasNeededSeveralPages = true;
                 topicId = page.topicId();
-                moveTo(partition.name(), page.nextOffset());
+                request =
+                        new RecordCommand.ReadKey(
+                                partition.name(), page.nextOffset(), request.maxBytes(), key);
                 // An embedded node may answer at once, so each page gets a turn of its own.
                 findEnd()
                         .onComplete(
                                 found -> Contexts.post(requests.context, this::readPage),
                                 history::fail);
             }
-        }
-
-        private void moveTo(String name, long offset) {
-            request = new RecordCommand.ReadKey(name, offset, request.maxBytes(), request.key());
         }
 
         private Future<Long> findEnd() {

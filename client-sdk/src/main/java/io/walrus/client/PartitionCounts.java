@@ -28,8 +28,13 @@ final class PartitionCounts {
 
     /**
      * @param sticky places the topic's records that have no key
+     * @param layout what operations on a key have last learned, which may be outdated
      */
-    record Known(int count, long sinceNanos, Partitioner sticky) {}
+    record Known(int count, long sinceNanos, Partitioner sticky, @Nullable TopicLayout layout) {
+        private Known with(@Nullable TopicLayout other) {
+            return new Known(count, sinceNanos, sticky, other);
+        }
+    }
 
     private final Function<String, Future<Integer>> request;
     private final LongSupplier nanoClock;
@@ -88,7 +93,23 @@ final class PartitionCounts {
                         new Known(
                                 count,
                                 nanoClock.getAsLong(),
-                                old == null ? new Partitioner() : old.sticky()));
+                                old == null ? new Partitioner() : old.sticky(),
+                                old == null ? null : old.layout()));
+    }
+
+    /** Keeps a layout for as long as its topic is known. */
+    TopicLayout keep(TopicLayout layout) {
+        if (of(layout.topic) == null) {
+            remember(layout.topic, layout.growth.count());
+        }
+        topics.computeIfPresent(layout.topic, (name, known) -> known.with(layout));
+        return layout;
+    }
+
+    void forget(TopicLayout outdated) {
+        topics.computeIfPresent(
+                outdated.topic,
+                (name, known) -> outdated.equals(known.layout()) ? known.with(null) : known);
     }
 
     /** The next topic with this name may have fewer partitions. */

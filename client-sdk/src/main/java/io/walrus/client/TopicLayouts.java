@@ -4,29 +4,30 @@ import io.vertx.core.Future;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.report.TopicState;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Caches the layouts of the partitioned topics whose keys a client reads or checks. Thread-safe.
+ * Looks up the layouts of the partitioned topics whose keys a client reads or checks. Thread-safe.
  */
 final class TopicLayouts {
-    private static final int TOPICS_MAX = 10_000;
-
     /** A topic can be deleted and created again with the same number of partitions. */
     private static final long TRUSTED_NANOS =
             TimeUnit.MILLISECONDS.toNanos(PartitionCounts.REFRESH_MILLIS);
 
-    private final Map<String, TopicLayout> known = new ConcurrentHashMap<>();
+    private final PartitionCounts cache;
+
+    TopicLayouts(PartitionCounts cache) {
+        this.cache = cache;
+    }
 
     /** Uses the cached layout if it has at least this many partitions, however old it is. */
     Future<TopicLayout> cached(String topic, int countMin, KeyRequests requests) {
-        TopicLayout layout = known.get(topic);
+        PartitionCounts.Known known = cache.of(topic);
+        TopicLayout layout = known == null ? null : known.layout();
         return layout != null && layout.growth.count() >= countMin
                 ? Future.succeededFuture(layout)
                 : requests.report(new Command.State(topic), TopicState.class)
-                        .map(state -> keep(new TopicLayout(topic, state)));
+                        .map(state -> cache.keep(new TopicLayout(topic, state)));
     }
 
     /** Likewise, but has a node confirm an old one. */
@@ -48,23 +49,11 @@ final class TopicLayouts {
                 .map(
                         state -> {
                             if (!layout.agreesWith(state)) {
-                                known.remove(layout.topic, layout);
+                                cache.forget(layout);
                                 return false;
                             }
                             layout.confirmedNanos = System.nanoTime();
                             return true;
                         });
-    }
-
-    void forget(String topic) {
-        known.remove(topic);
-    }
-
-    private TopicLayout keep(TopicLayout layout) {
-        if (known.size() >= TOPICS_MAX) {
-            known.clear();
-        }
-        known.put(layout.topic, layout);
-        return layout;
     }
 }

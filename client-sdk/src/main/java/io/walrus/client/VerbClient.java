@@ -647,9 +647,7 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<Void> delete(String topic) {
-        return done(new Command.Delete(topic))
-                .andThen(answer -> counts.forget(topic))
-                .andThen(answer -> conditions.forget(topic));
+        return done(new Command.Delete(topic)).andThen(answer -> counts.forget(topic));
     }
 
     @Override

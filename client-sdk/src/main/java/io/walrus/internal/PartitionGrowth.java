@@ -64,11 +64,19 @@ public record PartitionGrowth(List<Integer> counts) {
     }
 
     /**
-     * Returns the partitions of a key, from its first to its current one. It may have returned to
-     * an earlier one.
+     * The partitions that a key has been in.
+     *
+     * @param former the others than its current one, in the order in which it first had them
+     * @param hasReturned whether it has had one of them twice, so that only the times order its
+     *     records
      */
-    public List<Integer> pathOf(Buffer key) {
-        return pathSince(0, key);
+    public record KeyPath(List<Integer> former, int current, boolean hasReturned) {}
+
+    public KeyPath pathOf(Buffer key) {
+        List<Integer> path = pathSince(0, key);
+        int current = path.get(path.size() - 1);
+        List<Integer> former = path.stream().distinct().filter(one -> one != current).toList();
+        return new KeyPath(former, current, former.size() + 1 < path.size());
     }
 
     /** Whether a key has changed partitions since the topic had this many. */

@@ -5,6 +5,7 @@ import io.walrus.cli.connection.ServerConnection;
 import io.walrus.client.Entry;
 import io.walrus.client.WalrusClient;
 import io.walrus.internal.KeyPage;
+import io.walrus.internal.PartitionGrowth;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PlacedRead;
@@ -15,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -49,16 +49,12 @@ final class KeyTail {
         this.notes = notes;
     }
 
-    /**
-     * Makes the records start with those of the key's former partitions, given all that it has had.
-     */
-    void precedeWith(List<String> path) {
-        path.stream()
-                .distinct()
-                .filter(name -> !name.equals(partition))
-                .forEach(
-                        name -> formerPartitions.add(new KeyTail(connection, name, key, 0, notes)));
-        if (Set.copyOf(path).size() < path.size()) {
+    /** Makes the records start with those of the key's former partitions. */
+    void precedeWith(PartitionGrowth.KeyPath path, List<String> names) {
+        for (int index : path.former()) {
+            formerPartitions.add(new KeyTail(connection, names.get(index), key, 0, notes));
+        }
+        if (path.hasReturned()) {
             notes.accept(
                     "the key has returned to an earlier partition, so its records are shown by partition instead of in order");
         }

@@ -174,10 +174,7 @@ public final class TailCommand extends ServerCommand implements Runnable {
                     partitions.state().partitionStates().stream()
                             .map(TopicState.Summary::topicId)
                             .toList();
-            records.precedeWith(
-                    PartitionGrowth.of(ids).pathOf(key).stream()
-                            .map(partitions.names()::get)
-                            .toList());
+            records.precedeWith(PartitionGrowth.of(ids).pathOf(key), partitions.names());
         }
         Consumer<Entry> printer = entry -> output.print(root(), entry, partitions.showsPartition());
         long left = wanted;

@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -94,6 +95,27 @@ final class DecideTest {
         assertThat(await(watched.readKey("ada"))).isEqualTo(first);
         assertThat(first.entries()).hasSize(3);
         assertThat(sent).startsWith(Verb.HISTORY).hasSize(isOld ? 4 : 1);
+    }
+
+    @Test
+    void loadFailsWhileNodesDisagreeAboutThePartitions() {
+        await(events.create(2));
+        Reply outdated = await(app.client.send(new Command.State(name)));
+        await(app.client.setPartitions(name, 4));
+        var isBehind = new AtomicBoolean(true);
+        TypedTopic<String, Integer> misled =
+                topicOf(
+                        app.intercepted(
+                                command ->
+                                        isBehind.get() && command.verb() == Verb.STATE
+                                                ? outdated
+                                                : null));
+        await(events.append("ada", 1));
+
+        assertThatThrownBy(() -> await(misled.readKey("ada")))
+                .hasMessageContaining("disagree about the partitions of " + name);
+        isBehind.set(false);
+        assertThat(await(misled.readKey("ada")).entries()).hasSize(1);
     }
 
     @Test
