@@ -19,6 +19,9 @@ final class FrameSearch {
      */
     private static final int HOPS_MAX = 16;
 
+    /** No file has this many entries. */
+    private static final long DISTANCE_MAX = Integer.MAX_VALUE;
+
     /**
      * The first frames after evenly spaced positions of a file that is searched often. Readers
      * share them without a lock, since any frame that one of them has put here is as good as a new
@@ -27,17 +30,17 @@ final class FrameSearch {
     static final class Probes {
         private static final int SEARCHES_MIN = 32;
 
-        /** They take at most 18 KiB. */
-        private static final int COUNT_MAX = 512;
+        /** They take at most 32 KiB. */
+        private static final int COUNT_MAX = 4_096;
 
         private int searches;
-        private StreamFile.@Nullable FrameStart[] frames = new StreamFile.FrameStart[0];
 
-        private StreamFile.@Nullable FrameStart[] forSearchIn(int fileBytes) {
+        /** Each is 0, or has a frame's distance from the file's first offset above its position. */
+        private long[] frames = {};
+
+        private long[] forSearchIn(int fileBytes) {
             if (searches < SEARCHES_MIN && ++searches == SEARCHES_MIN) {
-                frames =
-                        new StreamFile.FrameStart
-                                [Math.min(COUNT_MAX, fileBytes / SparseIndex.STRIDE_BYTES)];
+                frames = new long[Math.min(COUNT_MAX, fileBytes / SparseIndex.STRIDE_BYTES)];
             }
             return frames;
         }
@@ -55,21 +58,23 @@ final class FrameSearch {
 
     /** Returns a frame at or shortly before an offset, or null if the file must be walked. */
     StreamFile.@Nullable FrameStart floor(long offset, Probes probes) throws IOException {
-        StreamFile.@Nullable FrameStart[] known = probes.forSearchIn(end);
+        long[] known = probes.forSearchIn(end);
         int lowPosition = FileHeader.BYTES;
         int highPosition = end;
         for (int low = 0, high = known.length; high - low > 1; ) {
             int middle = (low + high) / 2;
             int probe = FrameFormat.padded(end / known.length * middle);
-            StreamFile.FrameStart frame = known[middle];
-            frame = frame != null ? frame : firstFrom(probe);
-            if (frame == null) {
-                return null;
+            long frame = known[middle];
+            if (frame == 0) {
+                frame = firstFrom(probe);
+                if (frame == 0) {
+                    return null;
+                }
+                known[middle] = frame;
             }
-            known[middle] = frame;
-            if (frame.offset() <= offset) {
+            if ((frame >>> Integer.SIZE) <= offset - header.firstOffset()) {
                 low = middle;
-                lowPosition = frame.position();
+                lowPosition = (int) frame;
             } else {
                 high = middle;
                 highPosition = probe;
@@ -78,17 +83,18 @@ final class FrameSearch {
         return isHeader(lowPosition) ? floorBetween(lowPosition, highPosition, offset) : null;
     }
 
-    /**
-     * Returns null for a frame with another salt, and a frame after all offsets if there is none.
-     */
-    private StreamFile.@Nullable FrameStart firstFrom(int position) throws IOException {
+    /** Returns 0 for a frame with another salt, and a frame after all offsets if there is none. */
+    private long firstFrom(int position) throws IOException {
         int at = nextHeader(position, end);
         if (at >= end) {
-            return new StreamFile.FrameStart(Long.MAX_VALUE, Long.MAX_VALUE, end);
+            return (DISTANCE_MAX << Integer.SIZE) | end;
         }
-        return FrameFormat.salt(window.bytes, at - window.base) == header.salt()
-                ? loadedFrame(at)
-                : null;
+        if (FrameFormat.salt(window.bytes, at - window.base) != header.salt()) {
+            return 0;
+        }
+        long distance =
+                FrameFormat.firstOffset(window.bytes, at - window.base) - header.firstOffset();
+        return (Math.max(0, Math.min(DISTANCE_MAX, distance)) << Integer.SIZE) | at;
     }
 
     /** The header at the first position is loaded. */
