@@ -11,6 +11,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -19,7 +20,7 @@ import java.util.stream.Stream;
  * of the final log.
  */
 final class KeyLoads {
-    private record Page(Buffer key, long from, long to, List<Long> offsets) {}
+    private record Page(Buffer key, long from, long to, List<StoredRecord> records) {}
 
     private final Clients clients;
     private final String topic;
@@ -48,7 +49,7 @@ final class KeyLoads {
                                 return Future.succeededFuture();
                             }
                             KeyPage page = KeyPage.of(reply);
-                            pages.add(new Page(key, from, page.nextOffset(), offsetsIn(page)));
+                            pages.add(new Page(key, from, page.nextOffset(), recordsIn(page)));
                             return page.isAtEnd()
                                     ? Future.succeededFuture()
                                     : readFrom(session, key, page.nextOffset(), bytesMax)
@@ -57,8 +58,12 @@ final class KeyLoads {
     }
 
     static List<Long> offsetsIn(KeyPage page) {
+        return recordsIn(page).stream().map(StoredRecord::topicOffset).toList();
+    }
+
+    private static List<StoredRecord> recordsIn(KeyPage page) {
         return page.records().stream()
-                .map(placed -> StoredRecord.decode(PlacedRead.recordOf(placed)).topicOffset())
+                .map(placed -> StoredRecord.decode(PlacedRead.recordOf(placed)))
                 .toList();
     }
 
@@ -78,16 +83,18 @@ final class KeyLoads {
         assertThat(keys.isEmpty() || !pages.isEmpty()).as("a read by key has succeeded").isTrue();
         long end = log.stream().mapToLong(StoredRecord::topicOffset).max().orElse(-1) + 1;
         for (Page page : pages) {
-            List<Long> expected =
+            List<StoredRecord> expected =
                     log.stream()
                             .filter(one -> page.key().equals(one.record().key()))
-                            .map(StoredRecord::topicOffset)
-                            .filter(offset -> page.from() <= offset && offset < page.to())
-                            .sorted()
+                            .filter(
+                                    one ->
+                                            page.from() <= one.topicOffset()
+                                                    && one.topicOffset() < page.to())
+                            .sorted(Comparator.comparingLong(StoredRecord::topicOffset))
                             .toList();
-            assertThat(page.offsets())
-                    .as("%s of %s", page, topic)
-                    .filteredOn(offset -> offset < end)
+            assertThat(page.records())
+                    .as("%s of %s from %s to %s", page.key(), topic, page.from(), page.to())
+                    .filteredOn(one -> one.topicOffset() < end)
                     .isEqualTo(expected);
         }
     }

@@ -147,16 +147,7 @@ final class ScriptedKeyIndexTest {
                     time.runFor(200);
                     appendRounds(script, 2);
                     List<Machine> lost = script.replicas();
-                    Machine reader =
-                            script.cluster.machines.stream()
-                                    .filter(one -> !lost.contains(one))
-                                    .findFirst()
-                                    .orElseThrow();
-                    // The reader then scans the other nodes' segments itself.
-                    script.cluster
-                            .serving()
-                            .forEach(node -> node.refusePeers(Verb.READKEY, ErrorCode.NO_COMMAND));
-                    load(script, reader, "absent");
+                    Machine reader = indexAtAnotherNode(script, lost);
                     assertThat(load(script, reader, "absent").scannedBytes()).isZero();
 
                     var faults = new LossFaults(script.clients);
@@ -169,6 +160,61 @@ final class ScriptedKeyIndexTest {
                             .serving()
                             .forEach(node -> node.refusePeers(Verb.READKEY, ErrorCode.NO_COMMAND));
                     assertThat(load(script, reader, "new").offsets()).hasSize(300);
+                });
+    }
+
+    /** Only the leader knows that no loss has shortened its segment. */
+    @Test
+    void copiesReplaceTheReadsOfSealedSegmentsOnly() {
+        run(
+                3,
+                script -> {
+                    script.clients.insist(new Command.Replicas(TOPIC, 1));
+                    append(script, Collections.nCopies(KEYS, "first"));
+                    var holders = new ArrayList<Machine>();
+                    for (int segment = 0; segment < 2; segment++) {
+                        script.clients.insist(new Command.Roll(TOPIC));
+                        time.runFor(200);
+                        appendRounds(script, 1);
+                        holders.addAll(script.replicas());
+                    }
+                    Machine reader = indexAtAnotherNode(script, holders);
+                    holders.forEach(Machine::cutPower);
+
+                    var read = (RecordCommand.ReadKey) request("key-42", 0);
+                    Future<Reply> reply =
+                            script.clients.connect(reader).send(new RecordCommand.History(read));
+                    KeyPage page = KeyPage.of(script.clients.await(reply));
+                    assertThat(KeyLoads.offsetsIn(page)).containsExactly(142L);
+                    assertThat(page.isAtEnd()).isFalse();
+                });
+    }
+
+    @Test
+    void copyDoesNotOutliveItsTrimmedRecord() {
+        run(
+                1,
+                script -> {
+                    appendRounds(script, 30);
+                    load(script, "absent");
+                    List<String> withCopies = indexStreams(script);
+                    script.clients.insist(new RecordCommand.Trim(TOPIC, 1));
+                    time.runFor(5_000);
+                    assertThat(withCopies).isNotEmpty();
+                    assertThat(indexStreams(script)).isEmpty();
+                });
+    }
+
+    @Test
+    void copyDoesNotOutliveItsCompactedRecord() {
+        run(
+                1,
+                script -> {
+                    appendRounds(script, 2);
+                    assertThat(load(script, "key-42").offsets()).containsExactly(42L, 142L);
+                    script.compact();
+                    time.runFor(20_000);
+                    assertThat(load(script, "key-42").offsets()).containsExactly(142L);
                 });
     }
 
@@ -209,6 +255,20 @@ final class ScriptedKeyIndexTest {
                                 .isEqualTo(offsetsOf(42, 20));
                     }
                 });
+    }
+
+    /** Returns a node that has scanned the holders' segments itself. */
+    private Machine indexAtAnotherNode(Script script, List<Machine> holders) {
+        Machine reader =
+                script.cluster.machines.stream()
+                        .filter(one -> !holders.contains(one))
+                        .findFirst()
+                        .orElseThrow();
+        script.cluster
+                .serving()
+                .forEach(node -> node.refusePeers(Verb.READKEY, ErrorCode.NO_COMMAND));
+        load(script, reader, "absent");
+        return reader;
     }
 
     private void run(int nodes, Consumer<Script> steps) {

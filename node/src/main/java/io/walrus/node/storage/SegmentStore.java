@@ -239,7 +239,14 @@ public final class SegmentStore {
                         wal,
                         packed.descriptions().cache(),
                         options.packing().blockBytes(),
-                        new KeyIndex.Disk(workers, disk::fault, saturation));
+                        new KeyIndex.Host(
+                                workers,
+                                scheduler,
+                                clock,
+                                failingWork,
+                                disk::fault,
+                                disk::hasRoomFor,
+                                saturation));
         this.sizes = new SegmentSizes(wal, stored, replicas);
         this.scrubs = new ScrubStore(wal, packed, replicas);
         this.setAside = new SetAsideCopies(wal, stored, this);

@@ -1,15 +1,18 @@
 package io.walrus.node.segment.read;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.EncodedEntries;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.RecordKeyHash;
+import io.walrus.node.storage.keys.RecordCopy;
 import io.walrus.node.storage.keys.ScannedKeys;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.StoredRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,22 +32,23 @@ final class KeyFilter implements RecordSink {
 
     private final ByteBuffer key;
     private final int scannedBytesMax;
-    private final TopicMetadata topic;
     private final boolean spansSegments;
-    private final List<Buffer> matches = new ArrayList<>();
+    private final EncodedEntries.Builder matches = new EncodedEntries.Builder();
+
+    /** The fields that precede a record in the form {@link EntryForm#PLACED}. */
+    private final ByteBuffer head = ByteBuffer.allocate(Long.BYTES + StoredRecord.PREFIX_BYTES);
+
     private final List<Integer> segments = new ArrayList<>();
     private int matchedBytesLeft;
     private long scannedBytes;
     private boolean isFull;
 
     private SegmentMetadata segment;
-    private long base;
     private long rangeEnd;
     private int entriesMax;
     private @Nullable ScannedKeys seen;
 
     KeyFilter(TopicMetadata topic, Buffer key, int scannedBytesMax, boolean spansSegments) {
-        this.topic = topic;
         this.spansSegments = spansSegments;
         this.key = ByteBuffer.wrap(key.getBytes());
         this.scannedBytesMax = scannedBytesMax;
@@ -63,7 +67,6 @@ final class KeyFilter implements RecordSink {
      */
     void startRange(SegmentMetadata holder, long from, long end, @Nullable ScannedKeys keys) {
         segment = holder;
-        base = holder.baseOffset().orElse(0);
         rangeEnd = end;
         entriesMax = (int) Math.min(READ_ENTRIES_MAX, end - from);
         seen = keys;
@@ -71,27 +74,44 @@ final class KeyFilter implements RecordSink {
 
     @Override
     public boolean offer(long offset, long appendedMillis, ByteBuffer stored) {
-        if (isFull || base + offset >= rangeEnd) {
+        long topicOffset = segment.baseOffset().orElse(0) + offset;
+        if (isFull || topicOffset >= rangeEnd) {
             return false;
         }
         int body = EntryHeader.bodyStart(offset, stored);
         if (EntryHeader.isRecord(stored) && (stored.get(body) & RecordFormat.KEY) != 0) {
             int start = RecordFormat.keyStart(stored, body);
             int end = RecordFormat.keyEnd(stored, body);
-            if (isKey(stored, start, end) && !tryCopy(offset, appendedMillis, stored, body)) {
-                isFull = true;
+            if (isKey(stored, start, end) && !tryMatch(topicOffset, appendedMillis, stored, body)) {
                 return false;
             }
             if (seen != null) {
-                seen.addKey(RecordKeyHash.of(stored, start, end), base + offset);
+                long hash = RecordKeyHash.of(stored, start, end);
+                seen.addRecord(hash, topicOffset, appendedMillis, stored, body);
             }
         }
         if (seen != null) {
             seen.addBytes(stored.remaining());
         }
-        scannedBytes += stored.remaining();
-        isFull = bytesWanted() == 0;
+        count(stored.remaining());
         return true;
+    }
+
+    /** Like {@link #offer}, for a record from the index. Its key may only have the same hash. */
+    boolean offerCopy(SegmentMetadata holder, long topicOffset, RecordCopy copy) {
+        segment = holder;
+        ByteBuffer record = copy.record();
+        if (isKey(record, RecordFormat.keyStart(record, 0), RecordFormat.keyEnd(record, 0))
+                && !tryMatch(topicOffset, copy.appendedMillis(), record, 0)) {
+            return false;
+        }
+        count(EntryHeader.KIND_BYTES + record.remaining());
+        return true;
+    }
+
+    private void count(int bytes) {
+        scannedBytes += bytes;
+        isFull = bytesWanted() == 0;
     }
 
     @Override
@@ -115,7 +135,7 @@ final class KeyFilter implements RecordSink {
     }
 
     List<Buffer> matches() {
-        return matches;
+        return matches.build();
     }
 
     /** The segment number in the place of each match. */
@@ -145,20 +165,19 @@ final class KeyFilter implements RecordSink {
         return end - start == key.remaining() && stored.slice(start, end - start).equals(key);
     }
 
-    private boolean tryCopy(long offset, long appendedMillis, ByteBuffer stored, int body) {
-        CursorPosition place = segment.placeOf(offset);
+    private boolean tryMatch(long topicOffset, long appendedMillis, ByteBuffer stored, int body) {
+        CursorPosition place = segment.placeOf(topicOffset - segment.baseOffset().orElse(0));
         int length = stored.limit() - body;
         boolean fits =
-                matches.isEmpty()
+                matches.size() == 0
                         || (length <= matchedBytesLeft
                                 && matches.size() < Command.BATCH_ENTRIES_MAX);
         if (!fits || !mayMatchAt(place)) {
+            isFull = true;
             return false;
         }
-        var copy = EntryCollector.of(EntryForm.PLACED, 1, length).placedIn(topic);
-        copy.startSegment(segment);
-        copy.offer(offset, appendedMillis, stored);
-        matches.addAll(copy.entries());
+        head.clear().putLong(place.offset()).putLong(appendedMillis).putLong(topicOffset);
+        matches.copy(head.array(), head.position(), stored, body);
         segments.add(place.segment());
         matchedBytesLeft -= length;
         return true;

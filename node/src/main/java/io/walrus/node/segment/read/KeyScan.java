@@ -12,6 +12,7 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.keys.Candidates;
 import io.walrus.node.storage.keys.KeyIndex;
+import io.walrus.node.storage.keys.RecordCopy;
 import io.walrus.node.storage.keys.ScannedKeys;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
@@ -23,8 +24,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to find a page of a key's records. It reads the offsets that the {@link KeyIndex}
- * proposes, and scans the ranges that the index lacks.
+ * One attempt to find a page of a key's records. It takes the copies that the {@link KeyIndex} has,
+ * reads the other offsets that it proposes, and scans the ranges that it lacks.
  *
  * <p>A node that holds the first segment does the work, so that only the matches cross the network.
  * If that node fails or is too old, this one filters ordinary reads. A page ends before a loss, so
@@ -43,8 +44,7 @@ public final class KeyScan {
     private final SegmentReader segments;
     private final KeyIndex index;
     private final TopicMetadata topic;
-    private final PeerQuestion<KeyPage> question;
-    private final boolean spansSegments;
+    private final Request request;
     private final long from;
     private final SegmentMetadata first;
     private final KeyFilter filter;
@@ -67,8 +67,7 @@ public final class KeyScan {
     public KeyScan(SegmentReader segments, KeyIndex index, TopicMetadata topic, Request read) {
         this.segments = segments;
         this.topic = topic;
-        this.spansSegments = read.spansSegments();
-        this.question = PeerQuestion.readKey(topic.name(), read);
+        this.request = read;
         this.from = topic.afterRemovedHoles(read.fromOffset());
         this.index = index;
         this.first = TopicOffsets.segmentAt(topic, from);
@@ -77,7 +76,7 @@ public final class KeyScan {
                         topic,
                         read.key(),
                         Math.min(read.bytesMax(), KeyPage.SCANNED_BYTES_MAX),
-                        spansSegments);
+                        read.spansSegments());
         this.next = from;
         this.segment = first;
     }
@@ -92,8 +91,12 @@ public final class KeyScan {
         if (segment.isGivenUp()) {
             return skipTo(segment.endOffset().orElseThrow(), Gap.LOST);
         }
-
-        return isForwarded ? scan(true) : segments.delegate(stored(), question, () -> scan(false));
+        return isForwarded
+                ? scan(true)
+                : segments.delegate(
+                        stored(),
+                        () -> PeerQuestion.readKey(topic.name(), request),
+                        () -> scan(false));
     }
 
     private CompletionStage<KeyPage> skipTo(long offset, Gap gap) {
@@ -116,7 +119,14 @@ public final class KeyScan {
                     .thenApply(this::continueWith);
         }
         long target = candidates.firstFrom(next);
-        if (!tryMoveTo(target) || (next > from && !isWorthReading(target))) {
+        if (!tryMoveTo(target)) {
+            return PAGE_ENDS;
+        }
+        RecordCopy copy = candidates.copies().get(target);
+        if (copy != null && segments.keepsAcknowledged(stored(), segment)) {
+            return CompletableFuture.completedStage(take(target, copy));
+        }
+        if (next > from && !isWorthReading(target)) {
             return PAGE_ENDS;
         }
         reads++;
@@ -129,14 +139,21 @@ public final class KeyScan {
                         continues -> continues.orElseGet(() -> continueWith(Candidates.UNKNOWN)));
     }
 
+    private boolean take(long target, RecordCopy copy) {
+        if (filter.offerCopy(segment, target, copy)) {
+            next = target + 1;
+        }
+        return !filter.isFull();
+    }
+
     private boolean continueWith(Candidates found) {
         candidates = found;
         return true;
     }
 
     /**
-     * Skips the offsets before the target. In the open segment, only a read can confirm that they
-     * still exist.
+     * Skips the offsets before the target. In the open segment, only a read or the lease can
+     * confirm that they still exist.
      */
     private boolean tryMoveTo(long target) {
         while (segment.state() == SegmentState.SEALED) {
@@ -164,13 +181,13 @@ public final class KeyScan {
     }
 
     private CompletionStage<Boolean> read(long target, boolean isForwarded) {
-        int open = segment.state() == SegmentState.OPEN ? segment.number() : 0;
-        ScannedKeys keys = target < candidates.indexedEnd() ? null : new ScannedKeys(target, open);
+        ScannedKeys keys =
+                target < candidates.indexedEnd() ? null : index.beginScan(topic, segment, target);
         filter.startRange(segment, target, candidates.endOfReadAt(target), keys);
         return confirmSegment(target)
                 .thenCompose(
                         confirmed -> segments.read(stored(), target - base(), isForwarded, filter))
-                .thenApply(result -> continueAfter(target, result, keys));
+                .thenCompose(result -> continueAfter(target, result, keys));
     }
 
     private CompletionStage<?> confirmSegment(long target) {
@@ -181,17 +198,18 @@ public final class KeyScan {
         return segments.confirm(topic, segment.placeOf(target - base()));
     }
 
-    private boolean continueAfter(long target, ReadResult result, @Nullable ScannedKeys keys) {
+    private CompletionStage<Boolean> continueAfter(
+            long target, ReadResult result, @Nullable ScannedKeys keys) {
         long reached = base() + result.next().offset();
         isAtEnd = result.stop() == Stop.END_OF_TOPIC;
         if (result.stop() == Stop.LOST || (reached <= target && !isAtEnd && !filter.isFull())) {
             throw Reason.STALE_VIEW.refusal(stored() + " has changed during the read; try again");
         }
         next = reached;
-        if (keys != null) {
-            index.add(topic, keys, reached, isAtEnd);
-        }
-        return !isAtEnd && !filter.isFull();
+        boolean continues = !isAtEnd && !filter.isFull();
+        return keys == null
+                ? CompletableFuture.completedStage(continues)
+                : index.add(topic, keys, reached, isAtEnd).thenApply(added -> continues);
     }
 
     /** The next request starts at the obstacle, and then waits for it or reports it. */
@@ -211,11 +229,11 @@ public final class KeyScan {
                 filter.scannedBytes(),
                 isAtEnd,
                 gap,
-                spansSegments ? filter.segments() : List.of());
+                request.spansSegments() ? filter.segments() : List.of());
     }
 
     private long endOfPageAt(long offset) {
-        return spansSegments
+        return request.spansSegments()
                 ? Long.MAX_VALUE
                 : TopicOffsets.segmentAt(topic, offset).endOffset().orElse(Long.MAX_VALUE);
     }

@@ -298,12 +298,21 @@ public final class SegmentReader {
      */
     <T> CompletionStage<T> delegate(
             StoredSegment segment,
-            PeerQuestion<T> question,
+            Supplier<PeerQuestion<T>> question,
             Supplier<CompletionStage<T>> otherwise) {
         return firstPeerFor(segment)
-                .map(node -> question.ask(peers, node, segment, false))
+                .map(node -> question.get().ask(peers, node, segment, false))
                 .map(answer -> answer.exceptionallyCompose(failure -> otherwise.get()))
                 .orElseGet(otherwise);
+    }
+
+    /**
+     * Whether a segment certainly still has the entries that were read from it earlier. Unless it
+     * is sealed, only its lease holder knows that no loss has shortened it.
+     */
+    boolean keepsAcknowledged(StoredSegment segment, SegmentMetadata known) {
+        return known.state() == SegmentState.SEALED
+                || (self.opened(known) && store.writers().isTopicEnd(segment, known.epoch()));
     }
 
     /** The replica that a read would use first, if that is another node. */

@@ -5,13 +5,14 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
+import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 
-/** Lists, measures and deletes streams of the log. A listing examines all streams. */
+/** Lists, measures, fills and deletes streams of the log. A listing examines all streams. */
 public final class HeldStreams {
 
     private HeldStreams() {}
@@ -27,6 +28,17 @@ public final class HeldStreams {
         var held = new HashSet<>(damaged);
         wal.topics().forEach(stream -> SegmentStreams.segmentOf(stream).ifPresent(held::add));
         return held;
+    }
+
+    /**
+     * Appends at least one entry, each in a frame of its own. It waits only for the last, and
+     * returns its offset. If an earlier one fails later, so does the whole log.
+     */
+    public static long appendTogether(Wal wal, String stream, List<ByteBuffer> entries) {
+        for (ByteBuffer entry : entries.subList(0, entries.size() - 1)) {
+            var unused = wal.appendAsync(stream, entry);
+        }
+        return wal.append(stream, entries.get(entries.size() - 1));
     }
 
     /** Blocks until the deletion is durable. A stream need not exist. */

@@ -35,7 +35,7 @@ public final class EntryHeader {
     /** The longest one outside a transaction, in bytes. */
     public static final int BYTES_MAX = 17;
 
-    private static final int KIND_BYTES = 1;
+    public static final int KIND_BYTES = 1;
     private static final byte PLAIN = 0;
     private static final byte NUMBERED = 1;
     private static final byte RECORD = 2;

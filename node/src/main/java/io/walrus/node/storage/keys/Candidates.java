@@ -1,21 +1,31 @@
 package io.walrus.node.storage.keys;
 
 import java.util.Collections;
+import java.util.Map;
 import java.util.NavigableSet;
 
 /**
  * What the index knows about one key, from the requested topic offset on.
  *
  * @param offsets those before {@code indexedEnd} at which the key may have a record
+ * @param copies the records at some of these offsets
  * @param indexedEnd the start of a range that has to be scanned, and may be empty
  * @param scannedEnd the end of that range, from which the index should be asked again
  */
-public record Candidates(NavigableSet<Long> offsets, long indexedEnd, long scannedEnd) {
+public record Candidates(
+        NavigableSet<Long> offsets,
+        Map<Long, RecordCopy> copies,
+        long indexedEnd,
+        long scannedEnd) {
     /** Passing this many entries is cheaper than starting another read. */
     private static final int NEAR_OFFSETS = 32;
 
     /** Has no information, and must be replaced by a lookup. */
-    public static final Candidates UNKNOWN = new Candidates(Collections.emptyNavigableSet(), 0, 0);
+    public static final Candidates UNKNOWN = withoutIndex(0, 0);
+
+    static Candidates withoutIndex(long from, long scannedEnd) {
+        return new Candidates(Collections.emptyNavigableSet(), Map.of(), from, scannedEnd);
+    }
 
     /** Returns the first offset that must be read, from this one on. */
     public long firstFrom(long offset) {

@@ -1,6 +1,8 @@
 package io.walrus.node.storage.keys;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.node.storage.engine.Saturation;
@@ -9,30 +11,36 @@ import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.packed.DescriptionCache;
+import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.FailingWork;
+import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.MaintainedPart;
+import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Ticker;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.LongPredicate;
 import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes the offsets at which a key may have records. An ordinary read then decides, so only an
- * omitted offset could cause a wrong answer.
+ * Proposes the offsets at which a key may have records, and has copies of the small ones. A copy
+ * spares a load the decompression of a whole block for each record.
  *
  * <p>A read by key scans the ranges that the index lacks, and adds all keys that it has seen.
  * Nothing else feeds the index, so a partition that no client reads by key has none, and a lost or
  * damaged part is rebuilt by the next read. Such a scan stops at an open transaction, so an indexed
- * range never gains a record.
+ * range never gains a record. It never loses one either while it {@linkplain
+ * PartitionRuns#allowsCopies may have copies}. Otherwise, an ordinary read decides.
  *
  * <p>Each partition has a small log-structured merge tree of {@link KeyRun}s. They hold topic
  * offsets, which compression, merging, compaction and offloading all preserve. Any thread may call;
@@ -41,28 +49,41 @@ import org.jspecify.annotations.Nullable;
 public final class KeyIndex implements MaintainedPart {
     private static final System.Logger LOG = System.getLogger(KeyIndex.class.getName());
 
-    /** As many as one reply can hold. */
-    private static final int CANDIDATES_MAX = 2_000;
+    /**
+     * Records are copied only while this many times the size of all copies is free. The copies are
+     * dropped once less than their own size is free.
+     */
+    private static final int FREE_SPACE_FACTOR = 4;
 
-    /** Where the index does its blocking work, and when that work has to wait. */
-    public record Disk(
-            Executor workers, Supplier<Optional<WriteFault>> fault, Saturation saturation) {}
+    /**
+     * Where the index does its work, when that work has to wait, and who learns of its failures.
+     *
+     * @param hasRoomFor whether the disk could take this many more bytes
+     */
+    public record Host(
+            Executor workers,
+            Scheduler scheduler,
+            ClusterClock clock,
+            FailingWork failing,
+            Supplier<Optional<WriteFault>> fault,
+            LongPredicate hasRoomFor,
+            Saturation saturation) {}
 
     private record ScanStart(long topicId, long offset) {}
 
     private final RunStore store;
     private final RunSizes sizes;
-    private final Disk disk;
+    private final Host host;
     private final RunWriter writer;
     private final Map<StoredTopic, PartitionRuns> partitions = new ConcurrentHashMap<>();
     private final Map<ScanStart, CompletionStage<?>> scans = new ConcurrentHashMap<>();
     private volatile @Nullable ClusterMetadata latest;
 
-    public KeyIndex(Wal wal, DescriptionCache cache, int blockBytes, Disk disk) {
+    public KeyIndex(Wal wal, DescriptionCache cache, int blockBytes, Host host) {
         this.store = new RunStore(wal, cache);
-        this.sizes = new RunSizes(blockBytes);
-        this.disk = disk;
-        this.writer = new RunWriter(store, disk);
+        this.sizes = new RunSizes(blockBytes, partitions::size);
+        this.host = host;
+        this.writer = new RunWriter(store, sizes, host);
         for (String stream : wal.topics()) {
             SegmentStreams.indexedIn(stream).ifPresent(topic -> open(topic, stream));
         }
@@ -82,17 +103,15 @@ public final class KeyIndex implements MaintainedPart {
             TopicMetadata view, long keyHash, long from, LongUnaryOperator wantedEnd) {
         PartitionRuns partition = partitions.get(StoredTopic.of(view));
         // The other replicas can serve a scan while this disk hangs.
-        if (partition == null || disk.fault().get().equals(Optional.of(WriteFault.DISK_HANGS))) {
-            return CompletableFuture.completedStage(
-                    new Candidates(new TreeSet<>(), from, Long.MAX_VALUE));
+        if (partition == null || host.fault().get().equals(Optional.of(WriteFault.DISK_HANGS))) {
+            return CompletableFuture.completedStage(Candidates.withoutIndex(from, Long.MAX_VALUE));
         }
         follow(partition, view);
         PartitionRuns.Chain chain = partition.chainFrom(view, from);
-        Supplier<Optional<Candidates>> search =
-                () -> search(partition, chain, keyHash, from, wantedEnd);
+        var lookup = new KeyLookup(keyHash, from, PartitionRuns.allowsCopies(view), wantedEnd);
         Executor thread =
-                chain.runs().stream().anyMatch(KeyRun::isStored) ? disk.workers() : Runnable::run;
-        return CompletableFuture.supplyAsync(search, thread)
+                chain.runs().stream().anyMatch(KeyRun::isStored) ? host.workers() : Runnable::run;
+        return CompletableFuture.supplyAsync(() -> search(partition, chain, lookup), thread)
                 .thenCompose(
                         found ->
                                 found.isPresent()
@@ -105,37 +124,19 @@ public final class KeyIndex implements MaintainedPart {
      * index.
      */
     private Optional<Candidates> search(
-            PartitionRuns partition,
-            PartitionRuns.Chain chain,
-            long keyHash,
-            long from,
-            LongUnaryOperator wantedEnd) {
-        var found = new TreeSet<Long>();
-        long end = from;
+            PartitionRuns partition, PartitionRuns.Chain chain, KeyLookup lookup) {
         for (KeyRun run : chain.runs()) {
             try {
-                collect(run, keyHash, end, found);
+                lookup.search(store, run);
             } catch (WalException unreadable) {
                 dropUnreadable(partition, run, unreadable);
                 return Optional.empty();
             }
-            if (found.size() == CANDIDATES_MAX
-                    || (!found.isEmpty() && found.last() >= wantedEnd.applyAsLong(found.first()))) {
-                return Optional.of(new Candidates(found, found.last() + 1, found.last() + 1));
+            if (lookup.hasEnough()) {
+                break;
             }
-            end = run.end;
         }
-        return Optional.of(new Candidates(found, end, chain.nextBase()));
-    }
-
-    private void collect(KeyRun run, long keyHash, long from, Set<Long> found) {
-        RunStore.Cursor postings = store.seek(run, Postings.of(keyHash, from - run.base));
-        long last = Postings.of(keyHash, Postings.SPAN_MAX);
-        for (long next = postings.next();
-                next <= last && found.size() < CANDIDATES_MAX;
-                next = postings.next()) {
-            found.add(run.base + Postings.distanceOf(next));
-        }
+        return Optional.of(lookup.result(chain.nextBase()));
     }
 
     private void dropUnreadable(PartitionRuns partition, KeyRun run, WalException cause) {
@@ -174,18 +175,44 @@ public final class KeyIndex implements MaintainedPart {
                 .thenApply(Optional::of);
     }
 
+    /** Returns what collects the keys of a scan from a topic offset in this segment. */
+    public ScannedKeys beginScan(TopicMetadata view, SegmentMetadata segment, long from) {
+        boolean copiesRecords =
+                PartitionRuns.allowsCopies(view)
+                        && segment.remote().isEmpty()
+                        && host.fault().get().isEmpty()
+                        && host.hasRoomFor().test(FREE_SPACE_FACTOR * store.copiedBytes());
+        int openSegment = segment.state() == SegmentState.OPEN ? segment.number() : 0;
+        return new ScannedKeys(from, openSegment, copiesRecords);
+    }
+
     /**
-     * Adds the keys of a scan that has reached this topic offset.
+     * Adds the keys of a scan that has reached this topic offset, and completes when the scan may
+     * continue.
      *
      * @param isAtEnd whether the partition has nothing more to read yet
      */
-    public void add(TopicMetadata view, ScannedKeys scan, long end, boolean isAtEnd) {
-        if ((!isAtEnd || scan.bytes >= sizes.indexedBytesMin())
-                && end - scan.base <= Postings.SPAN_MAX) {
-            PartitionRuns partition = runsOf(StoredTopic.of(view));
-            partition.add(scan, end);
+    public CompletionStage<?> add(TopicMetadata view, ScannedKeys scan, long end, boolean isAtEnd) {
+        boolean isAdded =
+                (!isAtEnd || scan.bytes >= sizes.indexedBytesMin())
+                        && end - scan.base <= Postings.SPAN_MAX;
+        StoredTopic topic = StoredTopic.of(view);
+        PartitionRuns partition = isAdded ? runsOf(topic) : partitions.get(topic);
+        if (partition == null) {
+            return CompletableFuture.completedStage(null);
+        }
+        boolean hasFilledRun = isAdded && partition.add(scan, end);
+        if (partition.scanned(isAtEnd) || isAdded) {
             writer.check(partition);
         }
+        return hasFilledRun && !isAtEnd
+                ? writer.afterBacklog()
+                : CompletableFuture.completedStage(null);
+    }
+
+    @Override
+    public void addTickers(BiConsumer<Period, Ticker> tickers) {
+        writer.jobs().forEach(job -> job.addTickers(tickers));
     }
 
     /** Confirms a segment's runs at its seal, because a later rewrite hides where it ended. */
@@ -209,18 +236,23 @@ public final class KeyIndex implements MaintainedPart {
     @Override
     public void monitor() {
         ClusterMetadata view = latest;
+        boolean needsSpace = !host.hasRoomFor().test(store.copiedBytes());
         for (PartitionRuns partition : List.copyOf(partitions.values())) {
             if (view != null && partition.topic.isDeletedIn(view)) {
                 partitions.remove(partition.topic);
                 partition.dropAll();
+            } else if (needsSpace && partition.dropCopies()) {
+                LOG.log(
+                        System.Logger.Level.INFO,
+                        "freed the copied records in the key index of {0}, because the disk is filling up; reads by key will be slower",
+                        partition.topic);
             }
         }
-        writer.resume();
     }
 
     @Override
     public void stop() {
-        writer.stop();
+        writer.jobs().forEach(JobRunner::stop);
     }
 
     private void follow(@Nullable PartitionRuns partition, TopicMetadata view) {

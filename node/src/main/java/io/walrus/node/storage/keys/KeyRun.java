@@ -1,5 +1,6 @@
 package io.walrus.node.storage.keys;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -7,15 +8,35 @@ import org.jspecify.annotations.Nullable;
  * {@link PartitionRuns} guards the mutable fields.
  */
 final class KeyRun {
+    /** What a run holds. */
+    record Size(int postings, long copiedBytes) {
+        static Size of(Postings postings) {
+            return new Size(postings.size(), postings.copiedBytes());
+        }
+
+        static Size ofAll(List<KeyRun> runs) {
+            return new Size(
+                    runs.stream().mapToInt(run -> run.size.postings).sum(),
+                    runs.stream().mapToLong(run -> run.size.copiedBytes).sum());
+        }
+
+        long bytes() {
+            return (long) Long.BYTES * postings + copiedBytes;
+        }
+    }
+
     final long base;
     final long end;
-    final int postingCount;
+    final Size size;
 
     /** Null if the postings are only in the cache. */
-    final @Nullable String stream;
+    final @Nullable RunPages pages;
 
     /** What it would take to scan the range again. Only a run in the cache needs it. */
     long scannedBytes;
+
+    /** Whether it is in the cache and should be stored. This is set before the run is added. */
+    boolean isFull;
 
     /**
      * The segment that was open when the range was read, or 0 once the range is known to be sealed.
@@ -29,16 +50,20 @@ final class KeyRun {
     /** Whether a {@link RunMerge} is reading it. */
     boolean isMerging;
 
-    KeyRun(long base, long end, int postingCount, @Nullable String stream, int openSegment) {
+    KeyRun(long base, long end, Size size, @Nullable RunPages pages, int openSegment) {
         this.base = base;
         this.end = end;
-        this.postingCount = postingCount;
-        this.stream = stream;
+        this.size = size;
+        this.pages = pages;
         this.openSegment = openSegment;
     }
 
     boolean isStored() {
-        return stream != null;
+        return pages != null;
+    }
+
+    boolean hasCopies() {
+        return size.copiedBytes > 0;
     }
 
     /** Whether one run could replace this one and the other. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The runs of one partition, which never overlap. Thread-safe; nothing blocks. The lock guards the
- * runs and their fields, and only the cache's lock is taken under it.
+ * runs and their fields. Only the cache and the queue of deletions are called under it.
  */
 final class PartitionRuns {
     /** Beyond this, only ranges that touch an existing run are added. */
@@ -32,6 +32,9 @@ final class PartitionRuns {
 
     private static final int MERGED_RUNS_MAX = 16;
 
+    /** The same during a long scan, which would otherwise write its records twice as often. */
+    private static final int SCAN_MERGE_GROWTH_MIN = 12;
+
     /**
      * The adjacent runs from some offset on.
      *
@@ -45,6 +48,12 @@ final class PartitionRuns {
     private final Consumer<String> garbage;
     private final NavigableMap<Long, KeyRun> runs = new TreeMap<>();
 
+    /** The view that all runs agree with, if there is one. */
+    private @Nullable TopicMetadata followed;
+
+    /** Whether the latest scan has stopped before the end of the partition. */
+    private volatile boolean isScanning;
+
     /**
      * @param garbage queues the deletion of a stream
      */
@@ -53,6 +62,21 @@ final class PartitionRuns {
         this.store = store;
         this.sizes = sizes;
         this.garbage = garbage;
+    }
+
+    /**
+     * Whether the index may have copies of a partition's records. A copy must not outlast its
+     * record, or keep on the disk what tiering is meant to move away.
+     */
+    static boolean allowsCopies(TopicMetadata view) {
+        return view.startOffset() == 0 && !view.mayBeCompacted() && !view.isTiered();
+    }
+
+    /** Notes where a scan has stopped, and returns whether that has ended a long one. */
+    boolean scanned(boolean isAtEnd) {
+        boolean wasScanning = isScanning;
+        isScanning = !isAtEnd;
+        return wasScanning && isAtEnd;
     }
 
     /** Returns the runs that agree with a view, which may be older than some of them. */
@@ -72,8 +96,10 @@ final class PartitionRuns {
         return new Chain(chain, baseAfter(end));
     }
 
-    /** Adds the first part of a scan that no run covers. */
-    synchronized void add(ScannedKeys scan, long scanEnd) {
+    /**
+     * Adds the first part of a scan that no run covers, and returns whether it has filled a run.
+     */
+    synchronized boolean add(ScannedKeys scan, long scanEnd) {
         long base = scan.base;
         for (KeyRun run = runAt(base); run != null; run = runAt(base)) {
             base = run.end;
@@ -81,26 +107,36 @@ final class PartitionRuns {
         long end = Math.min(scanEnd, baseAfter(base));
         KeyRun before = runAt(base - 1);
         if (base >= end || (runs.size() >= RUNS_MAX && before == null && runAt(end) == null)) {
-            return;
+            return false;
         }
         Postings postings = scan.between(base, end);
-        var added = new KeyRun(base, end, postings.size(), null, scan.openSegment);
+        var added = new KeyRun(base, end, KeyRun.Size.of(postings), null, scan.openSegment);
         Postings earlier = before != null && mayGrowBy(before, added) ? store.cached(before) : null;
         if (before != null && earlier != null) {
             postings = earlier.mergedWith(postings, base - before.base);
-            added = new KeyRun(before.base, end, postings.size(), null, scan.openSegment);
+            added = new KeyRun(before.base, end, KeyRun.Size.of(postings), null, scan.openSegment);
             added.scannedBytes = before.scannedBytes;
             drop(before);
         }
         added.scannedBytes += scan.bytes;
+        added.isFull =
+                added.size.bytes() >= sizes.cachedBytesMax()
+                        || added.scannedBytes >= sizes.unstoredBytesMax();
         store.keep(added, postings);
-        runs.put(added.base, added);
+        put(added);
+        return added.isFull;
+    }
+
+    private void put(KeyRun run) {
+        runs.put(run.base, run);
+        store.added(run);
+        followed = null;
     }
 
     private boolean mayGrowBy(KeyRun run, KeyRun next) {
         return !run.isStored()
                 && !run.isMerging
-                && !sizes.isFull(run)
+                && !run.isFull
                 && run.isContinuedBy(next)
                 && next.end - run.base <= Postings.SPAN_MAX;
     }
@@ -111,9 +147,9 @@ final class PartitionRuns {
      */
     synchronized void addStored(KeyRun run) {
         if (runAt(run.base) == null && baseAfter(run.base) >= run.end) {
-            runs.put(run.base, run);
+            put(run);
         } else {
-            discard(run);
+            deleteStreamOf(run);
         }
     }
 
@@ -122,8 +158,12 @@ final class PartitionRuns {
      * any has changed.
      */
     synchronized boolean follow(TopicMetadata view) {
+        if (isFollowed(view)) {
+            return false;
+        }
+        followed = view;
         long start = isMostlyObsolete(view) ? view.sealedEndOffset() : view.startOffset();
-        boolean hasChanged = false;
+        boolean hasChanged = !allowsCopies(view) && dropCopies();
         for (KeyRun run : List.copyOf(runs.values())) {
             boolean isDecided = run.openSegment > 0 && isSealedIn(view, run.openSegment);
             if (run.end <= start || (isDecided && !isWithinItsSegment(view, run))) {
@@ -134,6 +174,18 @@ final class PartitionRuns {
             hasChanged |= isDecided || run.end <= start;
         }
         return hasChanged;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Comparing all segments would cost more than it saves.
+    private boolean isFollowed(TopicMetadata view) {
+        return view == followed;
+    }
+
+    /** Drops the runs that have copies, and returns whether there were any. */
+    synchronized boolean dropCopies() {
+        List<KeyRun> due = runs.values().stream().filter(KeyRun::hasCopies).toList();
+        due.forEach(this::drop);
+        return !due.isEmpty();
     }
 
     /**
@@ -147,10 +199,10 @@ final class PartitionRuns {
         long postings =
                 runs.values().stream()
                         .filter(run -> run.end <= sealedEnd)
-                        .mapToLong(run -> run.postingCount)
+                        .mapToLong(run -> run.size.postings())
                         .sum();
         long records = view.segments().stream().mapToLong(SegmentMetadata::records).sum();
-        return postings > 2 * records + sizes.cachedPostingsMax();
+        return postings > 2 * records + sizes.blockBytes() / Long.BYTES;
     }
 
     private static boolean isSealedIn(TopicMetadata view, int number) {
@@ -173,17 +225,16 @@ final class PartitionRuns {
         List<KeyRun> growing = all.subList(Math.max(0, all.size() - GROWING_RUNS), all.size());
         return begin(
                 all.stream()
-                        .filter(
-                                run ->
-                                        !run.isStored()
-                                                && (sizes.isFull(run) || !growing.contains(run)))
+                        .filter(run -> !run.isStored() && (run.isFull || !growing.contains(run)))
                         .toList(),
                 1);
     }
 
     /** Begins to merge stored runs, so that their number stays logarithmic. */
     synchronized Optional<RunMerge> beginMerge() {
-        return begin(runs.values().stream().filter(KeyRun::isStored).toList(), MERGE_GROWTH_MIN);
+        return begin(
+                runs.values().stream().filter(KeyRun::isStored).toList(),
+                isScanning ? SCAN_MERGE_GROWTH_MIN : MERGE_GROWTH_MIN);
     }
 
     private Optional<RunMerge> begin(List<KeyRun> eligible, int growthMin) {
@@ -191,8 +242,7 @@ final class PartitionRuns {
             List<KeyRun> inputs = longestMerge(eligible.subList(first, eligible.size()), growthMin);
             if (!inputs.isEmpty()) {
                 inputs.forEach(run -> run.isMerging = true);
-                return Optional.of(
-                        new RunMerge(store, inputs, store.newStream(topic), sizes.pagePostings()));
+                return Optional.of(new RunMerge(store, sizes, inputs, store.newStream(topic)));
             }
         }
         return Optional.empty();
@@ -204,11 +254,11 @@ final class PartitionRuns {
         int count = 0;
         for (int at = 0; at < Math.min(from.size(), MERGED_RUNS_MAX); at++) {
             KeyRun run = from.get(at);
-            long weight = Math.max(run.postingCount, sizes.cachedPostingsMax());
+            long weight = Math.max(run.size.bytes(), sizes.cachedBytesMax());
             total += weight;
             largest = Math.max(largest, weight);
             boolean fits =
-                    total <= sizes.storedPostingsMax()
+                    total <= sizes.storedBytesMax()
                             && run.end - from.get(0).base <= Postings.SPAN_MAX;
             if (at > 0 && !(fits && from.get(at - 1).isContinuedBy(run))) {
                 break;
@@ -222,22 +272,28 @@ final class PartitionRuns {
      * Replaces the inputs with the output, unless that is incomplete or one of them was dropped
      * meanwhile.
      */
-    synchronized void end(RunMerge merge, boolean isWritten) {
+    synchronized void end(RunMerge merge) {
         merge.inputs.forEach(run -> run.isMerging = false);
-        if (isWritten && merge.inputs.stream().allMatch(runs::containsValue)) {
-            merge.output.openSegment = merge.inputs.get(0).openSegment;
+        KeyRun output = merge.output().orElse(null);
+        if (output != null && merge.inputs.stream().allMatch(runs::containsValue)) {
+            output.openSegment = merge.inputs.get(0).openSegment;
             merge.inputs.forEach(this::drop);
-            runs.put(merge.output.base, merge.output);
+            put(output);
         } else {
-            discard(merge.output);
+            garbage.accept(merge.stream);
         }
     }
 
-    /** Returns the final runs whose streams the caller must now seal. */
+    /**
+     * Returns the final runs whose streams the caller must now seal. During a long scan, the small
+     * ones are about to be merged.
+     */
     synchronized List<KeyRun> takeUnsealed() {
+        long bytesMin = isScanning ? 2 * sizes.unstoredBytesMax() : 0;
         List<KeyRun> due =
                 runs.values().stream()
                         .filter(run -> run.isStored() && run.openSegment == 0 && !run.isSealed)
+                        .filter(run -> run.size.bytes() >= bytesMin)
                         .toList();
         due.forEach(run -> run.isSealed = true);
         return due;
@@ -247,7 +303,8 @@ final class PartitionRuns {
     synchronized boolean drop(KeyRun run) {
         boolean wasHere = runs.remove(run.base, run);
         if (wasHere) {
-            discard(run);
+            store.removed(run);
+            deleteStreamOf(run);
         }
         return wasHere;
     }
@@ -256,10 +313,9 @@ final class PartitionRuns {
         List.copyOf(runs.values()).forEach(this::drop);
     }
 
-    private void discard(KeyRun run) {
-        store.forget(run);
-        if (run.stream != null) {
-            garbage.accept(run.stream);
+    private void deleteStreamOf(KeyRun run) {
+        if (run.pages != null) {
+            garbage.accept(run.pages.stream());
         }
     }
 

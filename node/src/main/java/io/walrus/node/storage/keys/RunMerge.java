@@ -1,65 +1,72 @@
 package io.walrus.node.storage.keys;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Writes adjacent runs as one stored run, in steps that each block a storage worker briefly. */
 final class RunMerge {
-    private static final int STEP_PAGES = 128;
+    private static final int STEP_PAGES = 512;
+
+    /** Follows the last posting of an input, and is larger than any. */
+    private static final long END = Long.MAX_VALUE;
 
     final List<KeyRun> inputs;
-    final KeyRun output;
+    final String stream;
     private final RunStore store;
-    private final int pagePostings;
-    private final List<RunStore.Cursor> cursors = new ArrayList<>();
+    private final RunSizes sizes;
+    private final long base;
+    private final List<Cursor> cursors = new ArrayList<>();
 
     /** The next posting of each input, counted from the base of the output. */
     private final long[] heads;
 
-    private final long[] fences;
-    private int pages;
+    private final Postings.Builder page = new Postings.Builder(0, 0);
+    private final Postings.Builder fences = new Postings.Builder(0, 0);
+    private final Postings.Builder groups = new Postings.Builder(0, 0);
+    private final @Nullable HashFilter filter;
+    private int pageCount;
     private @Nullable KeyRun reading;
+    private @Nullable KeyRun output;
 
-    RunMerge(RunStore store, List<KeyRun> inputs, String stream, int pagePostings) {
-        KeyRun first = inputs.get(0);
-        int count = inputs.stream().mapToInt(run -> run.postingCount).sum();
+    RunMerge(RunStore store, RunSizes sizes, List<KeyRun> inputs, String stream) {
         this.store = store;
+        this.sizes = sizes;
         this.inputs = inputs;
-        this.output =
-                new KeyRun(
-                        first.base,
-                        inputs.get(inputs.size() - 1).end,
-                        count,
-                        stream,
-                        first.openSegment);
-        this.pagePostings = pagePostings;
+        this.stream = stream;
+        this.base = inputs.get(0).base;
         this.heads = new long[inputs.size()];
-        this.fences = new long[(count + pagePostings - 1) / pagePostings];
+        int postings = KeyRun.Size.ofAll(inputs).postings();
+        this.filter = postings <= sizes.filteredPostingsMax() ? new HashFilter(postings) : null;
     }
 
     /** Writes the next pages, and returns their bytes. */
     long step() {
-        var entries = new ArrayList<long[]>();
-        if (cursors.isEmpty()) {
-            entries.add(RunStore.headerOf(output));
-            openInputs();
+        while (cursors.size() < inputs.size()) {
+            var cursor = new Cursor(inputs.get(cursors.size()));
+            heads[cursors.size()] = cursor.head();
+            cursors.add(cursor);
         }
-        while (!isDone() && entries.size() < STEP_PAGES) {
-            entries.add(nextPage());
+        var entries = new ArrayList<ByteBuffer>();
+        while (hasPostings() && entries.size() < STEP_PAGES) {
+            addPage(entries);
         }
-        if (isDone()) {
-            entries.add(fences);
+        KeyRun written = hasPostings() ? null : addSummary(entries);
+        long bytes = entries.stream().mapToLong(ByteBuffer::remaining).sum();
+        store.append(stream, entries);
+        if (written != null && filter != null) {
+            store.keep(written, filter);
         }
-        reading = null;
-        store.append(output, entries);
-        return entries.stream().mapToLong(entry -> entry.length).sum() * Long.BYTES;
+        output = written;
+        return bytes;
     }
 
-    /** Valid after the first step. */
-    boolean isDone() {
-        return pages == fences.length;
+    /** Returns the new run once the last step has succeeded. */
+    Optional<KeyRun> output() {
+        return Optional.ofNullable(output);
     }
 
     /** Returns the input that has made a step fail, or empty if the output has. */
@@ -67,32 +74,75 @@ final class RunMerge {
         return Optional.ofNullable(reading);
     }
 
-    private void openInputs() {
-        for (KeyRun input : inputs) {
-            reading = input;
-            cursors.add(store.seek(input, Long.MIN_VALUE));
-            advance(cursors.size() - 1);
+    private boolean hasPostings() {
+        return heads[least()] != END;
+    }
+
+    private int least() {
+        int least = 0;
+        for (int other = 1; other < heads.length; other++) {
+            least = heads[other] < heads[least] ? other : least;
+        }
+        return least;
+    }
+
+    private void addPage(List<ByteBuffer> entries) {
+        int pageBytes = sizes.pageBytes();
+        int next = least();
+        if (fences.size() == 0) {
+            groups.add(heads[next]);
+        }
+        fences.add(heads[next]);
+        do {
+            heads[next] = cursors.get(next).moveToPage(heads[next]);
+            next = least();
+        } while (heads[next] != END && page.encodedBytes() < pageBytes);
+        entries.add(page.build().encoded());
+        pageCount++;
+        if (fences.size() == sizes.groupPages() || heads[next] == END) {
+            entries.add(fences.build().encoded());
         }
     }
 
-    private long[] nextPage() {
-        var page = new long[Math.min(pagePostings, output.postingCount - pages * pagePostings)];
-        for (int at = 0; at < page.length; at++) {
-            int least = 0;
-            for (int other = 1; other < heads.length; other++) {
-                least = heads[other] < heads[least] ? other : least;
+    private KeyRun addSummary(List<ByteBuffer> entries) {
+        var pages = new RunPages(stream, pageCount, sizes.groupPages(), groups.build());
+        long end = inputs.get(inputs.size() - 1).end;
+        var run = new KeyRun(base, end, KeyRun.Size.ofAll(inputs), pages, 0);
+        entries.add(RunPages.summaryOf(run));
+        return run;
+    }
+
+    /** Reads an input's postings in order, and holds one of its pages at a time. */
+    private final class Cursor {
+        private final KeyRun run;
+        private int nextPage;
+        private @Nullable Postings current;
+        private int index;
+
+        Cursor(KeyRun run) {
+            this.run = run;
+        }
+
+        long head() {
+            if ((current == null || index == current.size())
+                    && nextPage < RunStore.pageCountOf(run)) {
+                reading = run;
+                current = store.page(run, nextPage++);
+                reading = null;
+                index = 0;
             }
-            page[at] = heads[least];
-            advance(least);
+            return current == null || index == current.size()
+                    ? END
+                    : current.get(index) + run.base - base;
         }
-        fences[pages++] = page[0];
-        return page;
-    }
 
-    private void advance(int input) {
-        KeyRun run = inputs.get(input);
-        reading = run;
-        long posting = cursors.get(input).next();
-        heads[input] = posting == RunStore.Cursor.END ? posting : posting + run.base - output.base;
+        /** Adds the head to the output's page, and returns the next one. */
+        long moveToPage(long head) {
+            if (filter != null) {
+                filter.add(head);
+            }
+            page.add(head, Objects.requireNonNull(current), index++);
+            return head();
+        }
     }
 }

@@ -1,32 +1,49 @@
 package io.walrus.node.storage.keys;
 
+import java.util.function.IntSupplier;
+
 /**
  * The thresholds of the index. They follow the size of a packed block, so that a simulation with
  * small blocks reaches all of them. The comments give the defaults.
+ *
+ * @param partitions how many have an index on this node
  */
-record RunSizes(int blockBytes) {
-    /** 8 KiB. Each load scans a shorter end of the open segment again. */
+record RunSizes(int blockBytes, IntSupplier partitions) {
+    /** 4 KiB. Each load scans a shorter end of the open segment again. */
     int indexedBytesMin() {
-        return blockBytes / 8;
+        return blockBytes / 16;
     }
 
-    /** 256, which take 2 KiB. */
-    int pagePostings() {
-        return Math.max(2, blockBytes / 256);
+    /** 4 KiB. A lookup reads one page of each run. */
+    int pageBytes() {
+        return Math.max(32, blockBytes / 16);
     }
 
-    /** 8,192, which take 64 KiB. */
-    int cachedPostingsMax() {
-        return Math.max(4, pagePostings() * pagePostings() / 8);
+    /** 512, so that their fences fill another page. */
+    int groupPages() {
+        return pageBytes() / Long.BYTES;
     }
 
-    /** Whether a run should be stored, because it is large or took a scan of 4 MiB. */
-    boolean isFull(KeyRun run) {
-        return run.postingCount >= cachedPostingsMax() || run.scannedBytes >= 64L * blockBytes;
+    /**
+     * From 64 to 256 KiB. Larger runs are stored less often, but each partition has one in the
+     * cache.
+     */
+    int cachedBytesMax() {
+        return blockBytes * Math.max(1, Math.min(4, 64 / Math.max(1, partitions.getAsInt())));
     }
 
-    /** About 17 million, which take 128 MiB on disk and 512 KiB in the cache. */
-    long storedPostingsMax() {
-        return 65_536L * pagePostings();
+    /** 4 MiB. It limits both the scan that an eviction costs, and the runs that await the disk. */
+    long unstoredBytesMax() {
+        return 64L * blockBytes;
+    }
+
+    /** 262,144. Most runs are this small, and each has records of only a few keys. */
+    int filteredPostingsMax() {
+        return 4 * blockBytes;
+    }
+
+    /** 4 GiB. All other merges wait while such a run is written. */
+    long storedBytesMax() {
+        return 65_536L * pageBytes() * Math.min(16, groupPages());
     }
 }

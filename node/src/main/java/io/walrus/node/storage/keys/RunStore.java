@@ -7,56 +7,44 @@ import io.walrus.node.storage.packed.DescriptionCache;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the postings of runs, in the cache or in one stream for each run. The log's checksums
- * protect a stream, whose entries are big-endian i64 values:
- *
- * <pre>
- * | header | page | ... | page | fences |
- *
- * header  the format, the base offset, the end offset and the number of postings
- * page    the next {@link Postings}
- * fences  the first posting of each page
- * </pre>
- *
- * Thread-safe. The methods block for a stored run, and throw {@link WalException} if it is
+ * Holds the postings of runs, either in the cache or as {@link RunPages} in one stream for each
+ * run. Thread-safe. The methods block for a stored run, and throw {@link WalException} if a run is
  * unreadable.
  */
 final class RunStore {
-    private static final long FORMAT = 1;
-    private static final int HEADER_FIELDS = 4;
-
     private final Wal wal;
     private final DescriptionCache cache;
     private final AtomicLong lastNumber = new AtomicLong();
+    private final AtomicLong copiedBytes = new AtomicLong();
+    private final AtomicLong unstoredBytes = new AtomicLong();
 
     RunStore(Wal wal, DescriptionCache cache) {
         this.wal = wal;
         this.cache = cache;
     }
 
-    /**
-     * Returns the run in a stream from before a restart, if it is final and its header is intact.
-     */
+    /** Returns the run in a stream from before a restart, if it is final and its end is intact. */
     Optional<KeyRun> open(String stream) {
         lastNumber.accumulateAndGet(
                 Long.parseLong(stream.substring(stream.lastIndexOf('.') + 1)), Math::max);
         try {
-            long[] header = wal.isSealed(stream) ? read(stream, 0) : new long[0];
-            if (header.length != HEADER_FIELDS || header[0] != FORMAT) {
-                return Optional.empty();
-            }
-            var run = new KeyRun(header[1], header[2], (int) header[3], stream, 0);
-            run.isSealed = true;
-            return Optional.of(run);
+            long last = wal.endOffset(stream) - 1;
+            Optional<KeyRun> run =
+                    wal.isSealed(stream) && last >= 0
+                            ? read(stream, last, entry -> RunPages.runIn(stream, last, entry))
+                            : Optional.empty();
+            run.ifPresent(found -> found.isSealed = true);
+            return run;
         } catch (WalException unreadable) {
             return Optional.empty();
         }
@@ -66,24 +54,16 @@ final class RunStore {
         return SegmentStreams.keyRunOf(topic, lastNumber.incrementAndGet());
     }
 
-    static long[] headerOf(KeyRun run) {
-        return new long[] {FORMAT, run.base, run.end, run.postingCount};
-    }
-
     /** Each entry gets a frame of its own, so that a lookup verifies only one page. */
-    void append(KeyRun run, List<long[]> entries) {
-        String stream = Objects.requireNonNull(run.stream);
+    void append(String stream, List<ByteBuffer> entries) {
         long lastOffset = HeldStreams.measure(wal, stream, wal::endOffset) + entries.size() - 1;
-        for (long[] entry : entries.subList(0, entries.size() - 1)) {
-            var unused = wal.appendAsync(stream, encode(entry));
-        }
-        if (wal.append(stream, encode(entries.get(entries.size() - 1))) != lastOffset) {
+        if (HeldStreams.appendTogether(wal, stream, entries) != lastOffset) {
             throw new WalException(WalException.Kind.IO, "the log refused a page of " + stream);
         }
     }
 
     void seal(KeyRun run) {
-        wal.seal(Objects.requireNonNull(run.stream));
+        wal.seal(Objects.requireNonNull(run.pages).stream());
     }
 
     void delete(List<String> streams) {
@@ -94,106 +74,108 @@ final class RunStore {
         cache.keep(run, 0, postings, DescriptionCache.Reload.COSTLY);
     }
 
-    /**
-     * Returns the fences of a stored run, or all postings of another. Null means that they were
-     * evicted.
-     */
+    /** A filter is not stored, so it lasts only while lookups keep it in the cache. */
+    void keep(KeyRun run, HashFilter filter) {
+        cache.keep(run, 0, filter, DescriptionCache.Reload.CHEAP);
+    }
+
+    /** Returns the postings of a run that is not stored. Null means that they were evicted. */
     @Nullable Postings cached(KeyRun run) {
         return cache.find(run, Postings.class, 0);
     }
 
-    void forget(KeyRun run) {
+    /** Counts a run that has become a part of the index. */
+    void added(KeyRun run) {
+        count(run, 1);
+    }
+
+    void removed(KeyRun run) {
+        count(run, -1);
         cache.forgetItemsOf(run);
     }
 
-    /** Returns a cursor at the first posting that is at least this one. */
-    Cursor seek(KeyRun run, long posting) {
-        Postings known = cached(run);
-        if (run.stream != null) {
-            return new Cursor(
-                    run.stream, known == null ? loadFences(run, run.stream) : known, posting);
+    private void count(KeyRun run, int sign) {
+        copiedBytes.addAndGet(sign * run.size.copiedBytes());
+        unstoredBytes.addAndGet(run.isFull ? sign * run.size.bytes() : 0);
+    }
+
+    /** The size of the copies in all runs. */
+    long copiedBytes() {
+        return copiedBytes.get();
+    }
+
+    /** The size of the full runs that are still in the cache. */
+    long unstoredBytes() {
+        return unstoredBytes.get();
+    }
+
+    /**
+     * Shows a run's pages to a visitor, from the one that would have a posting, until the visitor
+     * returns false. A page is valid only during the call. If the run certainly lacks the posting's
+     * hash, there may be no call.
+     */
+    void visit(KeyRun run, long posting, Predicate<Postings> visitor) {
+        RunPages pages = run.pages;
+        if (pages == null) {
+            var unused = visitor.test(page(run, 0));
+            return;
         }
-        if (known == null) {
+        HashFilter filter = cache.find(run, HashFilter.class, 0);
+        if (filter != null && !filter.mayHaveHashOf(posting)) {
+            return;
+        }
+        boolean wantsMore = true;
+        for (int at = pageOf(run, pages, posting); wantsMore && at < pages.count(); at++) {
+            wantsMore =
+                    read(
+                            pages.stream(),
+                            pages.offsetOfPage(at),
+                            entry -> visitor.test(new Postings(entry)));
+        }
+    }
+
+    /** A run in the cache counts as one page. */
+    static int pageCountOf(KeyRun run) {
+        return run.pages == null ? 1 : run.pages.count();
+    }
+
+    Postings page(KeyRun run, int number) {
+        RunPages pages = run.pages;
+        Postings page =
+                pages == null
+                        ? cached(run)
+                        : read(pages.stream(), pages.offsetOfPage(number), Postings::copyOf);
+        if (page == null) {
             throw new WalException(WalException.Kind.NO_TOPIC, "the run has left the cache");
         }
-        return new Cursor(known, posting);
+        return page;
     }
 
-    private Postings loadFences(KeyRun run, String stream) {
-        long last = wal.endOffset(stream) - 1;
-        long[] fences = read(stream, last);
-        if (fences.length != last - 1) {
-            throw new WalException(
-                    WalException.Kind.DAMAGED,
-                    "expected %s fences in %s, found %s"
-                            .formatted(last - 1, stream, fences.length));
+    private int pageOf(KeyRun run, RunPages pages, long posting) {
+        int group = pages.groups().countBelow(posting) - 1;
+        if (group < 0) {
+            return 0;
         }
-        return cache.keep(run, 0, new Postings(fences), DescriptionCache.Reload.CHEAP);
+        Postings fences = cache.find(run, Postings.class, group);
+        if (fences == null) {
+            fences = read(pages.stream(), pages.offsetOfFences(group), Postings::copyOf);
+            cache.keep(run, group, fences, DescriptionCache.Reload.CHEAP);
+        }
+        return group * pages.groupPages() + fences.countBelow(posting) - 1;
     }
 
-    private long[] read(String stream, long offset) {
-        var found = new ArrayList<long[]>(1);
+    private <T> T read(String stream, long offset, Function<ByteBuffer, T> reader) {
+        var found = new ArrayList<T>(1);
         wal.visit(
                 stream,
                 offset,
                 (at, millis, entry) -> {
-                    found.add(decode(entry));
+                    found.add(reader.apply(entry));
                     return false;
                 });
         if (found.isEmpty()) {
             throw new WalException(WalException.Kind.DAMAGED, stream + " lacks entry " + offset);
         }
         return found.get(0);
-    }
-
-    private static long[] decode(ByteBuffer entry) {
-        var values = new long[entry.remaining() / Long.BYTES];
-        entry.slice().order(ByteOrder.BIG_ENDIAN).asLongBuffer().get(values);
-        return values;
-    }
-
-    private static ByteBuffer encode(long[] values) {
-        ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES * values.length);
-        bytes.asLongBuffer().put(values);
-        return bytes;
-    }
-
-    /** Reads a run's postings in order, and holds one page at a time. Not thread-safe. */
-    final class Cursor {
-        /** Follows the last posting, and is larger than any. */
-        static final long END = Long.MAX_VALUE;
-
-        private final String stream;
-        private final int pageCount;
-        private int nextPage;
-        private Postings page;
-        private int index;
-
-        private Cursor(Postings all, long from) {
-            this.stream = "";
-            this.pageCount = 0;
-            this.page = all;
-            this.index = all.countBelow(from);
-        }
-
-        private Cursor(String stream, Postings fences, long from) {
-            this.stream = stream;
-            this.pageCount = fences.size();
-            this.nextPage = Math.max(0, fences.countBelow(from) - 1);
-            this.page = pageCount == 0 ? fences : readPage();
-            this.index = page.countBelow(from);
-        }
-
-        long next() {
-            if (index == page.size() && nextPage < pageCount) {
-                page = readPage();
-                index = 0;
-            }
-            return index < page.size() ? page.get(index++) : END;
-        }
-
-        private Postings readPage() {
-            return new Postings(read(stream, ++nextPage));
-        }
     }
 }

@@ -1,130 +1,101 @@
 package io.walrus.node.storage.keys;
 
-import io.walrus.node.task.Failures;
-import io.walrus.node.task.OutOfMemory;
-import io.walrus.node.task.SerialTask;
+import io.walrus.node.task.Backoff;
+import io.walrus.node.task.JobOutcomes;
+import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.Stages;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Stores, merges, seals and deletes runs in the background. Flushes have their own queue, because
- * the cache would overflow behind a long merge. A failure loses no data, so the work only pauses.
- * Any thread may call; nothing blocks.
+ * Stores, merges, seals and deletes runs in the background. Flushes have a job of their own,
+ * because the cache would overflow behind a long merge. Any thread may call; nothing blocks.
  */
 final class RunWriter {
-    private static final System.Logger LOG = System.getLogger(RunWriter.class.getName());
+    private static final long RETRY_MILLIS_MIN = 1_000;
+    private static final long RETRY_MILLIS_MAX = 30_000;
+
+    /** A slower disk only costs evicted runs, so it must not make a read time out. */
+    private static final long FLUSH_WAIT_MILLIS_MAX = 1_000;
 
     private final RunStore store;
-    private final KeyIndex.Disk disk;
-    private final Queue<String> garbage = new ConcurrentLinkedQueue<>();
-    private final Jobs flushes = new Jobs(PartitionRuns::beginFlush);
-    private final Jobs merges = new Jobs(PartitionRuns::beginMerge);
-    private final SerialTask deletions = new SerialTask(this::deleteGarbage);
-    private volatile boolean isPaused;
-    private volatile boolean isStopped;
+    private final RunSizes sizes;
+    private final KeyIndex.Host host;
+    private final Set<String> garbage = ConcurrentHashMap.newKeySet();
+    private final Writes flushes;
+    private final Writes merges;
+    private final Deletions deletions;
 
-    RunWriter(RunStore store, KeyIndex.Disk disk) {
+    RunWriter(RunStore store, RunSizes sizes, KeyIndex.Host host) {
         this.store = store;
-        this.disk = disk;
+        this.sizes = sizes;
+        this.host = host;
+        this.flushes = new Writes("storing", PartitionRuns::beginFlush);
+        this.merges = new Writes("merging", PartitionRuns::beginMerge);
+        this.deletions = new Deletions();
     }
 
+    List<JobRunner> jobs() {
+        return List.of(flushes, merges, deletions);
+    }
+
+    /** Starts no work on this thread, so the caller may hold a lock. */
     void deleteLater(String stream) {
         garbage.add(stream);
+        deletions.request();
     }
 
     /** Starts whatever a change of the partition's runs has made due. */
     void check(PartitionRuns partition) {
         flushes.add(partition);
         merges.add(partition);
-        deletions.request();
     }
 
-    /** Tries again after a failure, or after a fault of the disk. */
-    void resume() {
-        isPaused = false;
-        flushes.task.request();
-        merges.task.request();
-        deletions.request();
+    /** Completes when a scan may continue, so that it does not fill the cache with its runs. */
+    CompletionStage<?> afterBacklog() {
+        CompletionStage<Void> flushed = flushes.nextEnd;
+        return store.unstoredBytes() < sizes.unstoredBytesMax() || host.fault().get().isPresent()
+                ? CompletableFuture.completedStage(null)
+                : host.scheduler()
+                        .within(FLUSH_WAIT_MILLIS_MAX, flushed, TimeoutException::new)
+                        .exceptionally(late -> null);
     }
 
-    void stop() {
-        isStopped = true;
-    }
-
-    private boolean mayWrite() {
-        return !isStopped && !isPaused && disk.fault().get().isEmpty();
-    }
-
-    private CompletionStage<?> write(PartitionRuns partition, RunMerge merge) {
-        return Stages.repeat(() -> takeStep(merge))
-                .whenComplete((done, failure) -> ended(partition, merge, failure));
-    }
-
-    private CompletionStage<Boolean> takeStep(RunMerge merge) {
-        return isStopped
-                ? CompletableFuture.failedStage(new CancellationException())
-                : CompletableFuture.supplyAsync(merge::step, disk.workers())
-                        .thenCompose(disk.saturation()::afterCopying)
-                        .thenApply(paced -> !merge.isDone());
-    }
-
-    private void ended(PartitionRuns partition, RunMerge merge, @Nullable Throwable failure) {
-        partition.end(merge, failure == null);
-        if (failure != null) {
-            merge.unreadableInput().ifPresentOrElse(partition::drop, () -> pauseAfter(failure));
+    private abstract class Job extends JobRunner {
+        Job(String action) {
+            super(
+                    new JobOutcomes(host.failing(), host.clock(), action, "a part of a key index"),
+                    () -> new Backoff(host.clock(), RETRY_MILLIS_MIN, RETRY_MILLIS_MAX));
         }
-        check(partition);
-    }
 
-    /** A run whose seal fails is still valid until the next restart. */
-    private CompletionStage<?> seal(PartitionRuns partition) {
-        return Stages.inOrder(
-                partition.takeUnsealed(),
-                run ->
-                        CompletableFuture.runAsync(() -> store.seal(run), disk.workers())
-                                .exceptionally(failure -> null));
-    }
-
-    private CompletionStage<?> deleteGarbage() {
-        if (garbage.isEmpty() || isStopped || isPaused) {
-            return CompletableFuture.completedStage(null);
+        @Override
+        protected boolean concerns(String all) {
+            return true;
         }
-        List<String> streams = List.copyOf(garbage);
-        return CompletableFuture.runAsync(() -> store.delete(streams), disk.workers())
-                .thenRun(() -> garbage.removeAll(Set.copyOf(streams)))
-                .whenComplete((done, failure) -> pauseAfter(failure));
-    }
 
-    private void pauseAfter(@Nullable Throwable failure) {
-        if (failure != null && !isStopped) {
-            isPaused = true;
-            OutOfMemory.check(failure);
-            LOG.log(
-                    System.Logger.Level.WARNING,
-                    "could not update the key index, so reads by key may be slower until a retry succeeds: "
-                            + Failures.causeOf(failure));
+        void request() {
+            wake(ALL);
         }
     }
 
-    /**
-     * Runs one kind of work for one partition at a time. The lock guards the waiting partitions.
-     */
-    private final class Jobs {
+    /** Writes one run in each turn. The lock guards the waiting partitions. */
+    private final class Writes extends Job {
         private final Function<PartitionRuns, Optional<RunMerge>> begin;
         private final Set<PartitionRuns> waiting = new LinkedHashSet<>();
-        private final SerialTask task = new SerialTask(this::runNext);
 
-        Jobs(Function<PartitionRuns, Optional<RunMerge>> begin) {
+        /** Completes when the current or next write has ended. */
+        private volatile CompletableFuture<Void> nextEnd = new CompletableFuture<>();
+
+        Writes(String action, Function<PartitionRuns, Optional<RunMerge>> begin) {
+            super(action);
             this.begin = begin;
         }
 
@@ -132,7 +103,8 @@ final class RunWriter {
             synchronized (this) {
                 waiting.add(partition);
             }
-            task.request();
+            request();
+            startRound();
         }
 
         private synchronized Optional<PartitionRuns> poll() {
@@ -141,14 +113,73 @@ final class RunWriter {
             return first;
         }
 
-        private CompletionStage<?> runNext() {
-            PartitionRuns partition = mayWrite() ? poll().orElse(null) : null;
-            if (partition == null) {
-                return CompletableFuture.completedStage(null);
+        @Override
+        protected CompletionStage<Long> takeTurn(String all) {
+            if (host.fault().get().isPresent()) {
+                return postpone(RETRY_MILLIS_MIN);
             }
-            task.request();
-            Optional<RunMerge> merge = begin.apply(partition);
-            return merge.isPresent() ? write(partition, merge.get()) : seal(partition);
+            return poll().map(partition -> work(partition).thenApply(done -> 0L))
+                    .orElseGet(() -> after(NEVER));
+        }
+
+        private CompletionStage<?> work(PartitionRuns partition) {
+            RunMerge merge = begin.apply(partition).orElse(null);
+            if (merge == null) {
+                return seal(partition);
+            }
+            return Stages.repeat(() -> takeStep(merge))
+                    .exceptionallyCompose(failure -> afterFailure(partition, merge, failure))
+                    .whenComplete((done, failure) -> ended(partition, merge));
+        }
+
+        private CompletionStage<Boolean> takeStep(RunMerge merge) {
+            return isStopped()
+                    ? CompletableFuture.failedStage(new CancellationException())
+                    : CompletableFuture.supplyAsync(merge::step, host.workers())
+                            .thenApply(host.saturation()::afterCopying)
+                            .thenCompose(outcomes.progress()::during)
+                            .thenApply(paced -> merge.output().isEmpty());
+        }
+
+        /** The next read rebuilds an unreadable input, so only the output can fail the job. */
+        private CompletionStage<Void> afterFailure(
+                PartitionRuns partition, RunMerge merge, Throwable failure) {
+            merge.unreadableInput().ifPresent(partition::drop);
+            return merge.unreadableInput().isPresent()
+                    ? CompletableFuture.completedStage(null)
+                    : CompletableFuture.failedStage(failure);
+        }
+
+        private void ended(PartitionRuns partition, RunMerge merge) {
+            partition.end(merge);
+            check(partition);
+            CompletableFuture<Void> ended = nextEnd;
+            nextEnd = new CompletableFuture<>();
+            ended.complete(null);
+        }
+
+        /** A run whose seal fails is still valid until the next restart. */
+        private CompletionStage<?> seal(PartitionRuns partition) {
+            return Stages.inOrder(
+                    partition.takeUnsealed(),
+                    run ->
+                            CompletableFuture.runAsync(() -> store.seal(run), host.workers())
+                                    .exceptionally(failure -> null));
+        }
+    }
+
+    /** It also runs on a full disk. */
+    private final class Deletions extends Job {
+        Deletions() {
+            super("deleting");
+        }
+
+        @Override
+        protected CompletionStage<Long> takeTurn(String all) {
+            List<String> streams = garbage.stream().sorted().toList();
+            return CompletableFuture.runAsync(() -> store.delete(streams), host.workers())
+                    .thenRun(() -> streams.forEach(garbage::remove))
+                    .thenApply(done -> NEVER);
         }
     }
 }

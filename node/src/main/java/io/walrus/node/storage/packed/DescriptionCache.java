@@ -136,14 +136,10 @@ public final class DescriptionCache {
         keysOf(segment).forEach(this::remove);
     }
 
-    synchronized void forget(StoredSegment segment) {
-        forgetItemsOf(segment);
-    }
-
     public synchronized void forget(Set<StoredTopic> topics) {
         for (Object known : List.copyOf(keysBySegment.keySet())) {
             if (known instanceof StoredSegment segment && topics.contains(segment.topic())) {
-                forget(segment);
+                forgetItemsOf(segment);
             }
         }
     }

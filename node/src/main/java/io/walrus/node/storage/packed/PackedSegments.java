@@ -389,16 +389,9 @@ public final class PackedSegments {
                 workers);
     }
 
-    /**
-     * Appends blocks, and waits for the last. If an earlier one fails later, so does the whole log.
-     */
     void appendTogether(StoredSegment segment, List<ByteBuffer> blocks) {
-        String stream = packedStreamOf(segment);
-        for (int i = 0; i < blocks.size() - 1; i++) {
-            var unused = wal.appendAsync(stream, blocks.get(i));
-        }
         if (!blocks.isEmpty()) {
-            wal.append(stream, blocks.get(blocks.size() - 1));
+            HeldStreams.appendTogether(wal, packedStreamOf(segment), blocks);
         }
     }
 
@@ -545,7 +538,7 @@ public final class PackedSegments {
         sealed.remove(segment);
         leftAlone.remove(segment);
         descriptions.delete(segment);
-        descriptions.cache().forget(segment);
+        descriptions.cache().forgetItemsOf(segment);
     }
 
     void closed(StoredSegment segment, PackedWriter writer) {

@@ -12,6 +12,8 @@ import io.walrus.node.storage.engine.SyncTimes;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.RecordKeyHash;
 import io.walrus.node.storage.packed.DescriptionCache;
+import io.walrus.node.task.ClusterClock;
+import io.walrus.node.task.FailingWork;
 import io.walrus.node.task.ManualScheduler;
 import io.walrus.wal.Entry;
 import io.walrus.wal.Wal;
@@ -20,6 +22,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
@@ -27,19 +30,23 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
-import java.util.stream.IntStream;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The stored form of the index, and its damage. The key of each offset is that offset modulo ten.
+ * The stored form of the index, and how it meets its disk. The key of each offset is that offset
+ * modulo ten.
  */
 final class KeyIndexTest {
     private static final int RECORDS = 50;
-    private static final int BLOCK_BYTES = 2_048;
+    private static final int BLOCK_BYTES = 256;
+    private static final int TICK_MILLIS = 500;
     private static final String STREAM = "k.orders.7.1";
 
     private final ManualScheduler scheduler = new ManualScheduler();
@@ -53,24 +60,39 @@ final class KeyIndexTest {
                     CursorPosition.START,
                     new TreeMap<>(),
                     ReadRule.AS_NODE);
+    private final FailingWork failing = new FailingWork();
     private Optional<WriteFault> fault = Optional.empty();
+    private long freeBytes = Long.MAX_VALUE;
+    private Executor workers = Runnable::run;
 
     @TempDir Path dir;
 
     @Test
-    void writesAndReadsFormat1() throws IOException {
+    void writesAndReadsFormat2() throws IOException {
         withIndex((wal, index) -> scan(index));
-        List<String> golden;
-        try (var in = Objects.requireNonNull(getClass().getResourceAsStream("key-run-1.hex"))) {
-            golden = new String(in.readAllBytes(), StandardCharsets.US_ASCII).lines().toList();
-        }
+        List<String> golden = linesOf("key-run-2.hex");
         withIndex(
                 (wal, index) -> {
                     assertThat(wal.readAt(STREAM, 0, 1 << 20))
                             .map(Entry::bytes)
                             .map(HexFormat.of()::formatHex)
                             .isEqualTo(golden);
-                    assertThat(find(index, 3).offsets()).containsExactly(3L, 13L, 23L, 33L, 43L);
+                    assertWhole(find(index, 3), 3);
+                });
+    }
+
+    @Test
+    void runOfFormat1IsDeleted() throws IOException {
+        try (Wal wal = Wal.open(WalOptions.in(dir))) {
+            linesOf("key-run-1.hex")
+                    .forEach(hex -> wal.append(STREAM, HexFormat.of().parseHex(hex)));
+            wal.seal(STREAM);
+        }
+        withIndex(
+                (wal, index) -> {
+                    assertThat(find(index, 3).indexedEnd()).isZero();
+                    scheduler.advance(TICK_MILLIS);
+                    assertThat(wal.topics()).isEmpty();
                 });
     }
 
@@ -78,7 +100,7 @@ final class KeyIndexTest {
     void damageAnywhereHidesNoRecord() throws IOException {
         withIndex((wal, index) -> scan(index));
         var rebuilds = new AtomicInteger();
-        for (int at = 64; at < Files.size(runFile()); at += 41) {
+        for (int at = 64; at < Files.size(runFile()); at += 97) {
             byte[] bytes = Files.readAllBytes(runFile());
             bytes[at] ^= 4;
             Files.write(runFile(), bytes);
@@ -89,10 +111,9 @@ final class KeyIndexTest {
                                 rebuilds.incrementAndGet();
                                 scan(index);
                             }
-                            assertThat(find(index, key).offsets())
-                                    .containsExactly(
-                                            (long) key, key + 10L, key + 20L, key + 30L, key + 40L);
+                            assertWhole(find(index, key), key);
                         }
+                        scheduler.advance(TICK_MILLIS);
                         assertThat(wal.topics()).hasSize(1);
                     });
         }
@@ -103,16 +124,76 @@ final class KeyIndexTest {
     void runWaitsInMemoryForAFaultyDisk() {
         withIndex(
                 (wal, index) -> {
+                    ScannedKeys keys = keysOf(index, 0, RECORDS);
                     fault = Optional.of(WriteFault.DISK_FULL);
-                    scan(index);
+                    assertThat(index.add(topic, keys, RECORDS, false).toCompletableFuture())
+                            .isDone();
                     assertThat(wal.topics()).isEmpty();
-                    assertThat(find(index, 3).offsets()).hasSize(5);
+                    assertWhole(find(index, 3), 3);
 
                     fault = Optional.empty();
-                    index.monitor();
-                    assertThat(wal.isSealed(STREAM)).isTrue();
+                    scheduler.advance(5_000);
+                    assertThat(wal.exists(STREAM)).isTrue();
                     fault = Optional.of(WriteFault.DISK_HANGS);
                     assertThat(find(index, 3).indexedEnd()).isZero();
+                });
+    }
+
+    @Test
+    void copiesGiveWayAsTheDiskFillsUp() {
+        withIndex(
+                (wal, index) -> {
+                    index.add(topic, keysOf(index, 0, 30), 30, true);
+                    freeBytes = 1_500;
+                    index.add(topic, keysOf(index, 30, RECORDS), RECORDS, true);
+                    index.monitor();
+                    assertThat(find(index, 3).offsets()).hasSize(5);
+                    assertThat(find(index, 3).copies()).containsOnlyKeys(3L, 13L, 23L);
+
+                    freeBytes = 100;
+                    index.monitor();
+                    assertThat(find(index, 3).indexedEnd()).isZero();
+                });
+    }
+
+    @Test
+    void scanWaitsForTheDiskButNotForLong() {
+        var queued = new ArrayDeque<Runnable>();
+        workers = queued::add;
+        withIndex(
+                (wal, index) -> {
+                    CompletableFuture<?> first =
+                            index.add(topic, keysOf(index, 0, 5_000), 5_000, false)
+                                    .toCompletableFuture();
+                    assertThat(first).isNotDone();
+                    scheduler.advance(1_000);
+                    assertThat(first).isCompleted();
+
+                    CompletableFuture<?> second =
+                            index.add(topic, keysOf(index, 5_000, 6_000), 6_000, false)
+                                    .toCompletableFuture();
+                    assertThat(second).isNotDone();
+                    while (!queued.isEmpty()) {
+                        queued.remove().run();
+                    }
+                    assertThat(second).isCompleted();
+                });
+    }
+
+    @Test
+    void healthLearnsOfARunThatCannotBeStored() {
+        withIndex(
+                (wal, index) -> {
+                    wal.close();
+                    scan(index);
+                    scheduler.advance(120_000);
+                    assertThat(failing.current())
+                            .map(FailingWork.Failure::message)
+                            .anyMatch(
+                                    text ->
+                                            text.startsWith(
+                                                    "storing a part of a key index has failed"));
+                    assertWhole(find(index, 3), 3);
                 });
     }
 
@@ -120,21 +201,49 @@ final class KeyIndexTest {
         var saturation =
                 new Saturation(
                         scheduler, new SyncTimes(scheduler::nanoTime, CompletableFuture::new));
+        var host =
+                new KeyIndex.Host(
+                        workers,
+                        scheduler,
+                        new ClusterClock(scheduler),
+                        failing,
+                        () -> fault,
+                        bytes -> bytes <= freeBytes,
+                        saturation);
         try (Wal wal = Wal.open(WalOptions.in(dir))) {
-            steps.accept(
-                    wal,
-                    new KeyIndex(
-                            wal,
-                            new DescriptionCache(scheduler),
-                            BLOCK_BYTES,
-                            new KeyIndex.Disk(Runnable::run, () -> fault, saturation)));
+            var index = new KeyIndex(wal, new DescriptionCache(scheduler), BLOCK_BYTES, host);
+            index.addTickers((period, ticker) -> ticker.start(scheduler, TICK_MILLIS));
+            steps.accept(wal, index);
+            index.stop();
         }
     }
 
     private void scan(KeyIndex index) {
-        var keys = new ScannedKeys(0, 0);
-        IntStream.range(0, RECORDS).forEach(offset -> keys.addKey(hashOf(offset % 10), offset));
-        index.add(topic, keys, RECORDS, false);
+        index.add(topic, keysOf(index, 0, RECORDS), RECORDS, true);
+    }
+
+    private ScannedKeys keysOf(KeyIndex index, int from, int to) {
+        ScannedKeys keys = index.beginScan(topic, topic.firstSegment(), from);
+        for (int offset = from; offset < to; offset++) {
+            RecordCopy copy = recordAt(offset);
+            keys.addRecord(hashOf(offset % 10), offset, copy.appendedMillis(), copy.record(), 0);
+            keys.addBytes(copy.record().remaining());
+        }
+        return keys;
+    }
+
+    private static RecordCopy recordAt(long offset) {
+        return new RecordCopy(
+                1_000 + offset, StandardCharsets.US_ASCII.encode("the record at " + offset));
+    }
+
+    private static void assertWhole(Candidates found, int key) {
+        List<Long> offsets = LongStream.range(0, 5).mapToObj(round -> 10 * round + key).toList();
+        assertThat(found.offsets()).containsExactlyElementsOf(offsets);
+        assertThat(found.copies())
+                .isEqualTo(
+                        offsets.stream()
+                                .collect(Collectors.toMap(at -> at, KeyIndexTest::recordAt)));
     }
 
     private Candidates find(KeyIndex index, int key) {
@@ -143,6 +252,12 @@ final class KeyIndexTest {
 
     private static long hashOf(int key) {
         return RecordKeyHash.of(StandardCharsets.US_ASCII.encode("key-" + key), 0, 5);
+    }
+
+    private List<String> linesOf(String resource) throws IOException {
+        try (var in = Objects.requireNonNull(getClass().getResourceAsStream(resource))) {
+            return new String(in.readAllBytes(), StandardCharsets.US_ASCII).lines().toList();
+        }
     }
 
     private Path runFile() throws IOException {

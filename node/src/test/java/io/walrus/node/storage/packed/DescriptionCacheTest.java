@@ -69,7 +69,7 @@ final class DescriptionCacheTest {
         keep(1, 100, Reload.COSTLY);
         keep(2, 100, Reload.COSTLY);
 
-        cache.forget(TOPIC.segment(1));
+        cache.forgetItemsOf(TOPIC.segment(1));
         assertThat(has(1)).isFalse();
         assertThat(has(2)).isTrue();
         cache.forget(Set.of(TOPIC));
