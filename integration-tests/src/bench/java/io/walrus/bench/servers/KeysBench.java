@@ -6,10 +6,9 @@ import io.walrus.bench.machine.Machine;
 import io.walrus.client.BlockingClient;
 import io.walrus.client.BlockingTopic;
 import io.walrus.client.Codec;
-import io.walrus.client.TopicOptions;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
-import io.walrus.protocol.Command;
+import io.walrus.protocol.RecordCommand;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,17 +95,22 @@ public final class KeysBench {
     }
 
     private void compareSizes() throws Exception {
-        BlockingTopic<String, String> small = fill(FEW_KEYS, true);
+        BlockingTopic<String, String> small = fill(FEW_KEYS);
         double smallHeap = node.liveHeapMib();
-        BlockingTopic<String, String> large = fill(MANY_KEYS, true);
+        BlockingTopic<String, String> large = fill(MANY_KEYS);
         double largeHeap = node.liveHeapMib();
-        Run onLarge = seconds -> cpuMicros(large, MANY_KEYS, seconds);
-        Run onSmall = seconds -> cpuMicros(small, FEW_KEYS, seconds);
-        compare("Server CPU for a load, 5,000,000 against 500,000 records | µs", onLarge, onSmall);
-        node.ask(new Command.Roll(small.name())).await();
-        node.ask(new Command.Roll(large.name())).await();
-        awaitCompression();
-        compare("The same, with both compressed | µs", onLarge, onSmall);
+        compare(
+                "Server CPU for a load, 5,000,000 against 500,000 records | µs",
+                seconds -> cpuMicros(large, MANY_KEYS, 0, seconds),
+                seconds -> cpuMicros(small, FEW_KEYS, 0, seconds));
+        for (BlockingTopic<String, String> topic : List.of(small, large)) {
+            node.ask(new RecordCommand.Trim(topic.name(), 1)).await();
+            checked(topic.readKey(key(1), 1).entries().size());
+        }
+        compare(
+                "The same after a trim, without copies in the index | µs",
+                seconds -> cpuMicros(large, MANY_KEYS, 1, seconds),
+                seconds -> cpuMicros(small, FEW_KEYS, 1, seconds));
         out.printf(
                 Locale.ROOT,
                 "| Live heap, 550,000 against 50,000 keys | MiB | %.1f | %.1f | %.2f |%n",
@@ -124,11 +128,7 @@ public final class KeysBench {
             Run theirs = seconds -> rate(key -> decide(nats, key), seconds);
             compare(
                     "Commands on a million keys, against JetStream | 1/s",
-                    commandsOn(fill(COMMAND_KEYS, true)),
-                    theirs);
-            compare(
-                    "The same, without compression | 1/s",
-                    commandsOn(fill(COMMAND_KEYS, false)),
+                    commandsOn(fill(COMMAND_KEYS)),
                     theirs);
             nats.close();
         }
@@ -149,11 +149,10 @@ public final class KeysBench {
     }
 
     /** The first load builds the index. */
-    private BlockingTopic<String, String> fill(int keys, boolean isCompressed) throws Exception {
+    private BlockingTopic<String, String> fill(int keys) throws Exception {
         BlockingTopic<String, String> topic =
-                client.topic(
-                        (isCompressed ? "keys-" : "plain-") + keys, Codec.string(), Codec.string());
-        topic.create(1, new TopicOptions().setCompressed(isCompressed));
+                client.topic("keys-" + keys, Codec.string(), Codec.string());
+        topic.create();
         for (int first = 0; first < EVENTS * keys; first += BATCH) {
             topic.appendAll(
                     IntStream.range(first, first + BATCH)
@@ -165,9 +164,8 @@ public final class KeysBench {
         checked(topic.readKey(key(0)).entries().size());
         out.printf(
                 Locale.ROOT,
-                "| First load, %,d records%s | ms | %,d | | |%n",
+                "| First load, %,d records | ms | %,d | | |%n",
                 EVENTS * keys,
-                isCompressed ? "" : " without compression",
                 (System.nanoTime() - startNanos) / 1_000_000);
         return topic;
     }
@@ -212,10 +210,12 @@ public final class KeysBench {
                 samples.ratios(row, "side 0", "side 1").text("%.2f"));
     }
 
-    private double cpuMicros(BlockingTopic<String, String> topic, int keys, int seconds)
+    /** Each offset before {@code from} may cost a key one event. */
+    private double cpuMicros(BlockingTopic<String, String> topic, int keys, int from, int seconds)
             throws Exception {
         long before = cpuNanos();
-        long loads = repeat(key -> checked(topic.readKey(key).entries().size()), keys, seconds);
+        OnKey load = key -> checked(from + topic.readKey(key, from).entries().size());
+        long loads = repeat(load, keys, seconds);
         return (cpuNanos() - before) / 1e3 / loads;
     }
 
