@@ -15,7 +15,7 @@ import io.walrus.node.assembly.NodeConsole;
 import io.walrus.node.assembly.NodeWiring;
 import io.walrus.node.assembly.StartFailure;
 import io.walrus.node.assembly.StartProblems;
-import io.walrus.node.storage.remote.RemoteStore;
+import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
@@ -406,7 +406,7 @@ public final class WalrusNode {
         return wiring.store().recovery();
     }
 
-    RemoteStore remote() {
-        return wiring.store().remote();
+    SegmentStore store() {
+        return wiring.store();
     }
 }

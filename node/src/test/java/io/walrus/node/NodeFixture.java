@@ -3,6 +3,7 @@ package io.walrus.node;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.walrus.metadata.MetadataService;
+import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.remote.RemoteStore;
 import io.walrus.node.task.NodeMemory;
 import java.io.IOException;
@@ -97,7 +98,11 @@ public final class NodeFixture implements AutoCloseable {
 
     /** Returns a started node's object store, which a test can {@link RemoteStore#wrap}. */
     public static RemoteStore remoteOf(WalrusNode node) {
-        return node.remote();
+        return node.store().remote();
+    }
+
+    public static SegmentStore storeOf(WalrusNode node) {
+        return node.store();
     }
 
     public static MetadataService metadataOf(WalrusNode node) {

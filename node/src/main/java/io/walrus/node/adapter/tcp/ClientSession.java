@@ -76,6 +76,7 @@ final class ClientSession {
 
     private Verb.Group runningGroup = Verb.Group.READ_ONLY;
     private boolean hasShortReplies;
+    private boolean runsOnlyLoads;
     private int running;
     private int inFlightRequests;
     private long inFlightBytes;
@@ -239,6 +240,7 @@ final class ClientSession {
                 requestMemoryBytes -= batch.release();
             }
             runningGroup = batch.group;
+            runsOnlyLoads = batch.hasOnlyLoads();
             hasShortReplies = batch.hasShortReplies();
             running++;
             dispatcher.start(batch, (index, reply) -> settle(batch, index, reply), afterSettling);
@@ -278,7 +280,17 @@ final class ClientSession {
             return RequestBatch.isPipelined(batch.group)
                     || !socket.writeQueueFull() && hasReplyMemory(batch);
         }
-        return RequestBatch.isPipelined(batch.group) && runningGroup == batch.group;
+        return runsOnlyLoads
+                ? mayJoinLoads(batch)
+                : RequestBatch.isPipelined(batch.group) && runningGroup == batch.group;
+    }
+
+    /** A quota charges a read only when it ends, so it needs the batches in turn. */
+    private boolean mayJoinLoads(RequestBatch batch) {
+        return batch.mayJoinLoads(unanswered.stream().mapToInt(RequestBatch::size).sum())
+                && !throttle.isLimited()
+                && !socket.writeQueueFull()
+                && ReplyMemory.bytesForFullReplies(memory.budget(NodeMemory.Use.REPLIES)) > 0;
     }
 
     /**

@@ -67,6 +67,7 @@ final class LocalSession {
     private boolean isWaitingForMemory;
     private boolean refusing;
     private Verb.Group runningGroup;
+    private boolean runsOnlyLoads;
     private int running;
 
     /**
@@ -216,6 +217,7 @@ final class LocalSession {
                 continue;
             }
             runningGroup = asked.batch().group;
+            runsOnlyLoads = asked.batch().hasOnlyLoads();
             running++;
             inFlightBytes += asked.batch().heldBytes();
             dispatcher.start(
@@ -239,7 +241,9 @@ final class LocalSession {
 
     private boolean mayStart(RequestBatch batch) {
         return running == (cold.isEmpty() ? 0 : cold.countSetAside())
-                || RequestBatch.isPipelined(batch.group) && runningGroup == batch.group;
+                || (runsOnlyLoads
+                        ? batch.mayJoinLoads(running)
+                        : RequestBatch.isPipelined(batch.group) && runningGroup == batch.group);
     }
 
     /** Reserves the memory of the next batch, or arranges for it to start once there is some. */

@@ -1,6 +1,7 @@
 package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.KeyPage;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.MemoryOwner;
@@ -211,6 +212,24 @@ final class RequestBatch {
         return group == Verb.Group.APPEND
                 || group == Verb.Group.REPLICATE
                 || group == Verb.Group.WORK;
+    }
+
+    /** Whether all requests read a key. None of them can depend on an earlier read. */
+    boolean hasOnlyLoads() {
+        return group == Verb.Group.READ_ONLY
+                && requests.stream()
+                        .allMatch(
+                                one ->
+                                        one instanceof Command command
+                                                && KeyPage.isReplyTo(command));
+    }
+
+    /**
+     * Whether it may start beside this many running loads. Many callers share a connection for
+     * their loads, which then arrive one by one. They overlap as if they had arrived together.
+     */
+    boolean mayJoinLoads(int running) {
+        return running + size() <= READS_MAX && hasOnlyLoads();
     }
 
     /** Whether no reply holds entries. */
