@@ -59,7 +59,7 @@ record RunPages(String stream, int count, int groupPages, Postings groups) {
     }
 
     long offsetOfPage(int page) {
-        return page + page / groupPages;
+        return (long) page + page / groupPages;
     }
 
     long offsetOfFences(int group) {
