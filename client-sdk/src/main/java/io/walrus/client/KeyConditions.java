@@ -34,7 +34,10 @@ final class KeyConditions {
     private static final int CHECKS_MAX = 65_536;
 
     /** Nodes that disagree about a topic must not keep a load from ending. */
-    private static final int LAYOUTS_TRIED_MAX = 3;
+    private static final int LAYOUTS_TRIED_MAX = 10;
+
+    /** It doubles after each try, so a node that is behind gets about two seconds to catch up. */
+    private static final long LAYOUT_PAUSE_MILLIS_MIN = 4;
 
     private record Returned(String topic, String key, long offset) {
         /** It is shorter than a digest, so that the two cannot be confused. */
@@ -104,10 +107,7 @@ final class KeyConditions {
                                 .from(topic, fromOffset)
                                 .map(history -> KeyLoad.Result.ofOnePartition(history, topic))
                         : loadPartitioned(
-                                topic,
-                                countMin,
-                                LAYOUTS_TRIED_MAX,
-                                layout -> loadIn(layout, key, fromOffset));
+                                topic, countMin, 0, layout -> loadIn(layout, key, fromOffset));
         return loaded.map(
                 result -> {
                     if (result.isSettled()
@@ -125,13 +125,17 @@ final class KeyConditions {
     private Future<KeyLoad.Result> loadPartitioned(
             String topic,
             int count,
-            int triesLeft,
+            int tried,
             Function<TopicLayout, Future<KeyLoad.Result>> load) {
-        if (triesLeft == 0) {
-            return Future.failedFuture(disagreement(topic));
-        }
         Supplier<Future<KeyLoad.Result>> again =
-                () -> loadPartitioned(topic, count, triesLeft - 1, load);
+                () ->
+                        tried + 1 == LAYOUTS_TRIED_MAX
+                                ? Future.failedFuture(disagreement(topic))
+                                : Contexts.delay(reads.context, LAYOUT_PAUSE_MILLIS_MIN << tried)
+                                        .compose(
+                                                paused ->
+                                                        loadPartitioned(
+                                                                topic, count, tried + 1, load));
         return layouts.cached(topic, count, reads)
                 .compose(
                         layout -> {
