@@ -23,6 +23,10 @@ final class LastingFaultRun {
     private static final int PROBING_MILLIS = 20_000;
     private static final int STALL_MILLIS = 3_000;
     private static final int RETURN_MILLIS_MAX = 60_000;
+
+    /** The links of a node that has just started do not count as broken. */
+    private static final int STARTED_MILLIS = 6_000;
+
     private static final int REPORTED_FAILURES_MAX = 4;
     private static final Set<HealthCode> LINK_CODES =
             Set.of(
@@ -95,7 +99,7 @@ final class LastingFaultRun {
         var workloads = new Workloads(clients, features, new TransactionChecker(time, false));
         cluster.machines.forEach(machine -> clients.repeat(400, probes::load));
         probes.warmUp();
-        time.runFor(time.between(1_000, 3_000));
+        time.runFor(STARTED_MILLIS + time.between(1_000, 3_000));
 
         holdFault(seed, probes);
 

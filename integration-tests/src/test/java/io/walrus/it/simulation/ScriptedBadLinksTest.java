@@ -110,6 +110,21 @@ final class ScriptedBadLinksTest {
                 });
     }
 
+    /** It then hears a probe only every few seconds, as if it had just been cut off each time. */
+    @Test
+    void metadataLeaderWithVeryLateProbesStepsDown() {
+        run(
+                3,
+                script -> {
+                    int sick = metadataLeader(script);
+                    var late = new Fault.Slow(4_500);
+                    script.cluster.network.impairFrom(sick, late, Port.RAFT);
+                    script.cluster.network.impairTo(sick, late, Port.RAFT);
+                    assertThat(time.runUntil(() -> metadataLeader(script) != sick, PROMISED_MILLIS))
+                            .isTrue();
+                });
+    }
+
     @Test
     void slowLinkBetweenDistantMembersOfALargerClusterIsFound() {
         run(

@@ -177,6 +177,10 @@ public final class LinkMonitor implements MaintainedPart {
         long now = nowMillis();
         Set<Integer> members = view.nodes().keySet();
         links.follow(view.nodes());
+        // A leader hears from a majority, even if packet loss holds up all probes for seconds.
+        if (flags.contains(Flag.METADATA_LEADER.name())) {
+            delays.heard(now);
+        }
         delays.appended(store.appendedBytes(), now);
         LinkReport own = ownReport(flags, now);
         reports.put(own, now);
