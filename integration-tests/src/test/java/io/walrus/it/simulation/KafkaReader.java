@@ -194,11 +194,14 @@ final class KafkaReader {
         for (RecordBatch batch : FetchResponse.recordsOrFail(result).batches()) {
             batch.ensureValid();
             advanceEpoch(batch.partitionLeaderEpoch());
-            batch.forEach(
-                    record -> {
-                        skipTo(record.offset());
-                        sink.accept(position++, decode(record));
-                    });
+            // librdkafka gets a marker in place of the last hole, and does not deliver it.
+            if (!batch.isControlBatch()) {
+                batch.forEach(
+                        record -> {
+                            skipTo(record.offset());
+                            sink.accept(position++, decode(record));
+                        });
+            }
             // A batch may end with holes, or have nothing else.
             skipTo(batch.nextOffset());
         }
