@@ -74,10 +74,8 @@ final class ClientSession {
     /** The batches that have not started yet. */
     private final Deque<RequestBatch> waiting = new ArrayDeque<>();
 
-    private Verb.Group runningGroup = Verb.Group.READ_ONLY;
+    private final RunningBatches running = new RunningBatches();
     private boolean hasShortReplies;
-    private boolean runsOnlyLoads;
-    private int running;
     private int inFlightRequests;
     private long inFlightBytes;
 
@@ -187,7 +185,7 @@ final class ClientSession {
         }
         intake.add(read);
         startReceived();
-        if (running == 0 && runningGroup == Verb.Group.APPEND) {
+        if (running.endedWithAppends()) {
             // Consumers that these entries have woken are in the event loop's queue, and go first.
             context.runOnContext(flushLater);
             applyPressure();
@@ -239,10 +237,8 @@ final class ClientSession {
             if (batch.hasOnlyLongPolls()) {
                 requestMemoryBytes -= batch.release();
             }
-            runningGroup = batch.group;
-            runsOnlyLoads = batch.hasOnlyLoads();
             hasShortReplies = batch.hasShortReplies();
-            running++;
+            running.add(batch);
             dispatcher.start(batch, (index, reply) -> settle(batch, index, reply), afterSettling);
             if (batch.isSettled()) {
                 flushIfLarge();
@@ -276,19 +272,17 @@ final class ClientSession {
     }
 
     private boolean mayStart(RequestBatch batch) {
-        if (running == 0) {
+        if (running.count() == 0) {
             return RequestBatch.isPipelined(batch.group)
                     || !socket.writeQueueFull() && hasReplyMemory(batch);
         }
-        return runsOnlyLoads
-                ? mayJoinLoads(batch)
-                : RequestBatch.isPipelined(batch.group) && runningGroup == batch.group;
+        return running.admits(batch, () -> unanswered.stream().mapToInt(RequestBatch::size).sum())
+                && (RequestBatch.isPipelined(batch.group) || mayOverlapReads());
     }
 
     /** A quota charges a read only when it ends, so it needs the batches in turn. */
-    private boolean mayJoinLoads(RequestBatch batch) {
-        return batch.mayJoinLoads(unanswered.stream().mapToInt(RequestBatch::size).sum())
-                && !throttle.isLimited()
+    private boolean mayOverlapReads() {
+        return !throttle.isLimited()
                 && !socket.writeQueueFull()
                 && ReplyMemory.bytesForFullReplies(memory.budget(NodeMemory.Use.REPLIES)) > 0;
     }
@@ -312,7 +306,7 @@ final class ClientSession {
         batch.settle(index, reply);
         throttle.onReply(batch.requests.get(index), reply);
         if (batch.isSettled()) {
-            running--;
+            running.removeOne();
             if (closing) {
                 batch.release();
             }

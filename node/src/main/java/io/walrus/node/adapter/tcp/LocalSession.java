@@ -66,9 +66,7 @@ final class LocalSession {
     private long inFlightBytes;
     private boolean isWaitingForMemory;
     private boolean refusing;
-    private Verb.Group runningGroup;
-    private boolean runsOnlyLoads;
-    private int running;
+    private final RunningBatches running = new RunningBatches();
 
     /**
      * @param context an event loop of the session's own
@@ -216,9 +214,7 @@ final class LocalSession {
             if (!cold.isEmpty() && holdBackPartOf(asked)) {
                 continue;
             }
-            runningGroup = asked.batch().group;
-            runsOnlyLoads = asked.batch().hasOnlyLoads();
-            running++;
+            running.add(asked.batch());
             inFlightBytes += asked.batch().heldBytes();
             dispatcher.start(
                     asked.batch(),
@@ -240,10 +236,8 @@ final class LocalSession {
     }
 
     private boolean mayStart(RequestBatch batch) {
-        return running == (cold.isEmpty() ? 0 : cold.countSetAside())
-                || (runsOnlyLoads
-                        ? batch.mayJoinLoads(running)
-                        : RequestBatch.isPipelined(batch.group) && runningGroup == batch.group);
+        return running.count() == (cold.isEmpty() ? 0 : cold.countSetAside())
+                || running.admits(batch, running::count);
     }
 
     /** Reserves the memory of the next batch, or arranges for it to start once there is some. */
@@ -276,7 +270,7 @@ final class LocalSession {
     private void settle(Asked asked, int index, Reply reply) {
         asked.batch().settle(index, reply);
         if (asked.batch().isSettled()) {
-            running--;
+            running.removeOne();
             inFlightBytes -= asked.batch().release();
             if (cold.remove(asked.batch())) {
                 putFirst(List.copyOf(heldBack));

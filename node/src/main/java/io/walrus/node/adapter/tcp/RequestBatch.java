@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class RequestBatch {
 
     /** Limits the memory of the replies that wait for the first one. */
-    private static final int READS_MAX = 32;
+    static final int READS_MAX = 32;
 
     /** As many proposals share the syncs of the metadata's log. */
     private static final int CREATIONS_MAX = 64;
@@ -222,14 +222,6 @@ final class RequestBatch {
                                 one ->
                                         one instanceof Command command
                                                 && KeyPage.isReplyTo(command));
-    }
-
-    /**
-     * Whether it may start beside this many running loads. Many callers share a connection for
-     * their loads, which then arrive one by one. They overlap as if they had arrived together.
-     */
-    boolean mayJoinLoads(int running) {
-        return running + size() <= READS_MAX && hasOnlyLoads();
     }
 
     /** Whether no reply holds entries. */

@@ -39,9 +39,8 @@ public final class EntryCollector implements RecordSink {
     private final EncodedEntries.Builder entries = new EncodedEntries.Builder();
 
     /** The fields that precede the stored bytes of the current entry. */
-    private final byte[] headBytes = new byte[Long.BYTES + StoredRecord.PREFIX_BYTES + 1];
+    private final ByteBuffer head = EntryForm.newHead();
 
-    private final ByteBuffer head = ByteBuffer.wrap(headBytes);
     private long[] offsets;
     private long bytes;
     private boolean hasBatches;
@@ -287,7 +286,7 @@ public final class EntryCollector implements RecordSink {
     }
 
     boolean hasTopicOffsets() {
-        return form == EntryForm.RECORD || form == EntryForm.PLACED;
+        return form.hasTopicOffset();
     }
 
     /** The entries so far, without their places. */
@@ -314,21 +313,12 @@ public final class EntryCollector implements RecordSink {
 
     private void copy(long offset, long appendedMillis, ByteBuffer stored, int body) {
         boolean isWhole = hasTopicOffsets();
-        head.clear();
-        if (form == EntryForm.PLACED) {
-            head.putLong(offset);
-        }
-        if (form != EntryForm.PAYLOAD) {
-            head.putLong(appendedMillis);
-        }
-        if (isWhole) {
-            head.putLong(topicOffsetOf(offset));
-            if (!EntryHeader.isRecord(stored)) {
-                // A plain entry is a record without flags.
-                head.put((byte) 0);
-            }
+        form.putHead(head, offset, appendedMillis, topicOffsetOf(offset));
+        if (isWhole && !EntryHeader.isRecord(stored)) {
+            // A plain entry is a record without flags.
+            head.put((byte) 0);
         }
         int start = isWhole ? body : EntryHeader.payloadStart(stored, body);
-        entries.copy(headBytes, head.position(), stored, start);
+        entries.copy(head.array(), head.position(), stored, start);
     }
 }

@@ -7,12 +7,12 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.RecordKeyHash;
+import io.walrus.node.storage.keys.Candidates;
 import io.walrus.node.storage.keys.RecordCopy;
 import io.walrus.node.storage.keys.ScannedKeys;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordFormat;
-import io.walrus.protocol.StoredRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,9 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyFilter implements RecordSink {
 
-    /** A reply is no longer than that of an ordinary reader. */
-    private static final int MATCHED_BYTES_MAX = 256 << 10;
-
     /** Limits the memory for the keys of one read. */
     private static final int READ_ENTRIES_MAX = 16_384;
 
@@ -34,10 +31,7 @@ final class KeyFilter implements RecordSink {
     private final int scannedBytesMax;
     private final boolean spansSegments;
     private final EncodedEntries.Builder matches = new EncodedEntries.Builder();
-
-    /** The fields that precede a record in the form {@link EntryForm#PLACED}. */
-    private final ByteBuffer head = ByteBuffer.allocate(Long.BYTES + StoredRecord.PREFIX_BYTES);
-
+    private final ByteBuffer head = EntryForm.newHead();
     private final List<Integer> segments = new ArrayList<>();
     private int matchedBytesLeft;
     private long scannedBytes;
@@ -52,7 +46,7 @@ final class KeyFilter implements RecordSink {
         this.spansSegments = spansSegments;
         this.key = ByteBuffer.wrap(key.getBytes());
         this.scannedBytesMax = scannedBytesMax;
-        this.matchedBytesLeft = Math.min(scannedBytesMax, MATCHED_BYTES_MAX);
+        this.matchedBytesLeft = Math.min(scannedBytesMax, Candidates.REPLY_BYTES_MAX);
         this.segment = topic.firstSegment();
     }
 
@@ -176,7 +170,7 @@ final class KeyFilter implements RecordSink {
             isFull = true;
             return false;
         }
-        head.clear().putLong(place.offset()).putLong(appendedMillis).putLong(topicOffset);
+        EntryForm.PLACED.putHead(head, place.offset(), appendedMillis, topicOffset);
         matches.copy(head.array(), head.position(), stored, body);
         segments.add(place.segment());
         matchedBytesLeft -= length;

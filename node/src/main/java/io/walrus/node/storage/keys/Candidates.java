@@ -17,6 +17,9 @@ public record Candidates(
         Map<Long, RecordCopy> copies,
         long indexedEnd,
         long scannedEnd) {
+    /** A reply to a read by key is no longer than that of an ordinary reader. */
+    public static final int REPLY_BYTES_MAX = 256 << 10;
+
     /** Passing this many entries is cheaper than starting another read. */
     private static final int NEAR_OFFSETS = 32;
 

@@ -1,5 +1,6 @@
 package io.walrus.node.storage.keys;
 
+import io.walrus.protocol.Command;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -8,12 +9,6 @@ import java.util.function.LongUnaryOperator;
 
 /** Collects the {@link Candidates} of one key from adjacent runs. Not thread-safe. */
 final class KeyLookup {
-    /** As many as one reply can hold. */
-    private static final int CANDIDATES_MAX = 2_000;
-
-    /** Likewise. */
-    private static final int COPIED_BYTES_MAX = 256 << 10;
-
     private final long keyHash;
     private final boolean usesCopies;
     private final LongUnaryOperator wantedEnd;
@@ -56,8 +51,10 @@ final class KeyLookup {
         return true;
     }
 
+    /** One reply could hold no more. */
     private boolean isFull() {
-        return offsets.size() == CANDIDATES_MAX || copiedBytes >= COPIED_BYTES_MAX;
+        return offsets.size() == Command.BATCH_ENTRIES_MAX
+                || copiedBytes >= Candidates.REPLY_BYTES_MAX;
     }
 
     boolean hasEnough() {

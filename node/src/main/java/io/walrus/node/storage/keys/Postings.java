@@ -103,13 +103,12 @@ final class Postings implements DescriptionCache.Item {
         var merged = new Builder(count + later.count, copiedBytes() + later.copiedBytes());
         int taken = 0;
         for (int at = 0; at < later.count; at++) {
-            long posting = later.get(at) + distance;
-            int below = countBelow(posting);
-            merged.addAll(this, taken, below);
-            merged.add(posting, later, at);
+            int below = countBelow(later.get(at) + distance);
+            merged.addAll(this, taken, below, 0);
+            merged.addAll(later, at, at + 1, distance);
             taken = below;
         }
-        merged.addAll(this, taken, count);
+        merged.addAll(this, taken, count, 0);
         return merged.build();
     }
 
@@ -152,22 +151,14 @@ final class Postings implements DescriptionCache.Item {
             add(posting);
         }
 
-        /** Adds a posting with the copy of another one. */
-        void add(long posting, Postings source, int index) {
-            int start = source.copyStart(index);
-            int length = source.copyStart(index + 1) - start;
-            int at = reserve(length);
-            source.bytes.get(start, copies, at, length);
-            add(posting);
-        }
-
-        private void addAll(Postings source, int from, int to) {
+        /** Adds a range of other postings with their copies. Their base is this much later. */
+        void addAll(Postings source, int from, int to, long distance) {
             int start = source.copyStart(from);
             int length = source.copyStart(to) - start;
             int at = reserve(length);
             source.bytes.get(start, copies, at, length);
             for (int index = from; index < to; index++) {
-                add(source.get(index));
+                add(source.get(index) + distance);
                 ends[count - 1] = at + source.copyStart(index + 1) - start;
             }
         }

@@ -141,7 +141,8 @@ final class RunMerge {
             if (filter != null) {
                 filter.add(head);
             }
-            page.add(head, Objects.requireNonNull(current), index++);
+            page.addAll(Objects.requireNonNull(current), index, index + 1, run.base - base);
+            index++;
             return head();
         }
     }

@@ -57,7 +57,7 @@ public final class ScannedKeys {
             int index = Postings.distanceOf(next);
             long offset = base + Postings.distanceOf(all.get(index));
             if (from <= offset && offset < to) {
-                sorted.add(all.get(index) - (from - base), all, index);
+                sorted.addAll(all, index, index + 1, base - from);
             }
         }
         return sorted.build();
