@@ -11,6 +11,7 @@ import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.QueuedAppend;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
@@ -162,7 +163,9 @@ final class ScriptedPromisesTest {
         run(
                 script -> {
                     Clients.Session session = script.clients.connect(script.replicas().get(0));
-                    List<String> values = IntStream.range(0, 20).mapToObj(n -> "v" + n).toList();
+                    // A small append is written alone, whereas larger ones wait for a worker.
+                    String large = "v".repeat(QueuedAppend.AT_ONCE_BYTES_MAX);
+                    List<String> values = IntStream.range(0, 20).mapToObj(n -> large + n).toList();
 
                     List<Future<Reply>> replies =
                             values.stream().map(value -> session.send(append(value))).toList();
