@@ -130,7 +130,7 @@ final class AppendQueue {
             var append =
                     new PendingAppend(submitted, request, deadlineNanos, patienceNanos, listener);
             submitted += Math.max(1, request.count());
-            if (waiting.isEmpty()) {
+            if (isNext(append)) {
                 then = send(append);
             } else {
                 keep(append);
@@ -144,6 +144,20 @@ final class AppendQueue {
     synchronized boolean close() {
         closed = waiting.isEmpty() && inFlight == 0 && abandoned == 0;
         return closed;
+    }
+
+    /**
+     * A forwarded append passes those for later segments, which may belong to a deleted topic of
+     * the same name and would block its connection until their deadline. That keeps each sender's
+     * order, because no sender has appends in flight for two segments.
+     */
+    private boolean isNext(PendingAppend append) {
+        int meant = append.request().segment();
+        return waiting.isEmpty()
+                || (append.request().isForwarded()
+                        && meant > 0
+                        && waiting.values().stream()
+                                .allMatch(other -> other.request().segment() > meant));
     }
 
     private void keep(PendingAppend append) {
@@ -197,7 +211,7 @@ final class AppendQueue {
     private Runnable sendInOrder(List<PendingAppend> appends) {
         var then = new ArrayList<Runnable>();
         for (PendingAppend append : appends) {
-            if (waiting.isEmpty()) {
+            if (isNext(append)) {
                 then.add(send(append));
             } else {
                 keep(append);

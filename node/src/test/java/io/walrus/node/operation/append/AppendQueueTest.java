@@ -101,6 +101,25 @@ class AppendQueueTest {
         assertThat(routing.forwarded).isEmpty();
     }
 
+    /** Its sender may be cut off, and mean a deleted topic of the same name. */
+    @Test
+    void forwardedAppendForALaterSegmentDelaysNoneForTheOpenOne() {
+        routing.route = new Route.Opening(FIRST);
+        submitForwarded("stale", 2);
+        submitForwarded("a", 1);
+        routing.route = new Route.Local(FIRST, 1);
+        submitForwarded("b", 1);
+        assertThat(routing.written).isEmpty();
+
+        queue.flush();
+        submitForwarded("c", 1);
+        assertThat(routing.written).containsExactly("a", "b", "c");
+
+        routing.answer("a", new AppendOutcome.Appended(FIRST.id(), 0, 1));
+        queue.flush();
+        assertThat(told).containsExactly("a stored", "stale NO_LEADER");
+    }
+
     @Test
     void aForwardedAppendForAClosedSegmentOrAnotherLeaderIsRefusedAtOnce() {
         routing.route = new Route.Local(SECOND, 2);
