@@ -11,6 +11,7 @@ import io.walrus.node.operation.coordinator.CoordinatorTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Reply;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -178,6 +179,29 @@ final class ScriptedSickCoordinatorTest {
                 });
     }
 
+    @Test
+    void coordinatorThatIsHandingOverNamesItsSuccessor() {
+        run(
+                (script, any) -> {
+                    var ports = new KafkaPorts(script.cluster);
+                    time.runFor(500);
+                    var user = new User(script, ports, "a");
+                    int former = user.coordinator;
+                    List<Future<Optional<FindCoordinatorResponseData>>> answers = new ArrayList<>();
+
+                    var rolled = script.clients.connect().send(new Command.Roll(user.offsets()));
+                    while (!rolled.isComplete()) {
+                        answers.add(user.askForCoordinator(former));
+                        time.runFor(1);
+                    }
+
+                    assertThat(rolled.result()).isInstanceOf(Reply.Ok.class);
+                    assertThat(answers)
+                            .map(answer -> script.clients.await(answer).orElseThrow().nodeId())
+                            .containsOnly(former, script.cluster.leaderOf(user.offsets()).id);
+                });
+    }
+
     /** Appends meanwhile, because only syncs reveal a slow disk. */
     private void awaitRecovery(Script script, Runnable eachSecond) {
         for (int second = 0; second < RECOVERY_SECONDS; second++) {
@@ -267,21 +291,25 @@ final class ScriptedSickCoordinatorTest {
         }
 
         private Future<?> findCoordinator() {
-            return ports.call(
-                            leader(),
-                            new FindCoordinatorRequestData().setKey(name),
-                            3,
-                            FindCoordinatorResponseData.class)
+            return askForCoordinator(leader())
                     .onSuccess(
                             reply ->
                                     reply.filter(found -> found.errorCode() == 0)
                                             .ifPresent(found -> coordinator = found.nodeId()));
         }
 
+        Future<Optional<FindCoordinatorResponseData>> askForCoordinator(int node) {
+            var request = new FindCoordinatorRequestData().setKey(name);
+            return ports.call(node, request, 3, FindCoordinatorResponseData.class);
+        }
+
+        String offsets() {
+            return CoordinatorTopic.KAFKA_OFFSETS.nameOf(CoordinatorTopic.indexOf(name));
+        }
+
         /** Each request must succeed at its first attempt. */
         void resume() {
-            String offsets = CoordinatorTopic.KAFKA_OFFSETS.nameOf(CoordinatorTopic.indexOf(name));
-            assertThat(coordinator).isEqualTo(script.cluster.leaderOf(offsets).id);
+            assertThat(coordinator).isEqualTo(script.cluster.leaderOf(offsets()).id);
             assertThat(
                             call(
                                             coordinator,

@@ -30,7 +30,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Uses each service of a cluster once through some of its nodes. Service is normal if every request
- * succeeds promptly and without a retry.
+ * succeeds promptly and without a retry, apart from following a Kafka coordinator that has moved.
  */
 final class ServiceProbes {
 
@@ -39,6 +39,9 @@ final class ServiceProbes {
 
     /** Less than one slow sync, slow message or retransmission. */
     private static final int NORMAL_MILLIS = 190;
+
+    /** The default of Kafka's clients. */
+    private static final int BACKOFF_MILLIS = 100;
 
     private static final int TOPICS = 5;
     private static final String READER = "probe";
@@ -224,7 +227,19 @@ final class ServiceProbes {
                 .compose(result -> require(result.records().sizeInBytes() > 0, "Fetch", result));
     }
 
+    /** Rebalancing may move the coordinator, which Kafka's protocol reports only as an error. */
     private Future<?> commitOffset() {
+        return tryCommit()
+                .compose(
+                        error ->
+                                error == Errors.NOT_COORDINATOR
+                                        ? clients.sleep(BACKOFF_MILLIS)
+                                                .compose(later -> tryCommit())
+                                        : Future.succeededFuture(error))
+                .compose(error -> require(error == Errors.NONE, "OffsetCommit", error));
+    }
+
+    private Future<Errors> tryCommit() {
         var partition =
                 new OffsetCommitRequestData.OffsetCommitRequestPartition()
                         .setPartitionIndex(partition());
@@ -240,9 +255,7 @@ final class ServiceProbes {
         return call(time.oneOf(through).id, find, 3, FindCoordinatorResponseData.class)
                 .compose(found -> call(found.nodeId(), commit, 9, OffsetCommitResponseData.class))
                 .map(reply -> reply.topics().get(0).partitions().get(0))
-                .compose(
-                        result ->
-                                require(result.errorCode() == Errors.NONE.code(), commit, result));
+                .map(result -> Errors.forCode(result.errorCode()));
     }
 
     private Future<Reply.Place> append(String topic) {

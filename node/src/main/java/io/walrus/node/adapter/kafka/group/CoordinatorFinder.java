@@ -36,7 +36,7 @@ import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
  */
 final class CoordinatorFinder {
 
-    private static final long BROKER_MILLIS_MAX = 500;
+    private static final long HANDOVER_MILLIS_MAX = 500;
 
     private final KafkaServices services;
     private final FailureLog failedCreations =
@@ -67,7 +67,8 @@ final class CoordinatorFinder {
             return refuseAll(request);
         }
         return createTopic()
-                .thenCompose(created -> awaitBrokers(request, groups).thenApply(waited -> created))
+                .thenCompose(
+                        created -> awaitCoordinators(request, groups).thenApply(waited -> created))
                 .thenApply(
                         created -> {
                             if (created instanceof Reply.Err err) {
@@ -93,11 +94,11 @@ final class CoordinatorFinder {
     }
 
     /**
-     * A coordinator is not a broker while it is drained but has not handed over, and until the next
-     * heartbeat after its drain has ended. A healthy cluster should show no error for that.
+     * A group has no coordinator while its leader hands over, or is drained and about to, and until
+     * the next heartbeat after a drain has ended. A healthy cluster should show no error for that.
      */
-    private CompletionStage<Void> awaitBrokers(KafkaRequest request, List<String> groups) {
-        List<String> awaited = withoutBroker(request, groups);
+    private CompletionStage<Void> awaitCoordinators(KafkaRequest request, List<String> groups) {
+        List<String> awaited = withoutCoordinator(request, groups);
         return awaited.isEmpty()
                 ? CompletableFuture.completedStage(null)
                 : services.plane()
@@ -105,19 +106,21 @@ final class CoordinatorFinder {
                         .until(
                                 Waiters.Event.LEADER,
                                 awaited,
-                                () -> withoutBroker(request, groups).isEmpty(),
-                                BROKER_MILLIS_MAX);
+                                () -> withoutCoordinator(request, groups).isEmpty(),
+                                HANDOVER_MILLIS_MAX);
     }
 
-    /** Returns the groups' partitions of the offsets topic whose leader is not a broker. */
-    private List<String> withoutBroker(KafkaRequest request, List<String> groups) {
+    /** Returns the groups' partitions of the offsets topic that have no coordinator now. */
+    private List<String> withoutCoordinator(KafkaRequest request, List<String> groups) {
         ClusterMetadata view = services.metadata().view();
-        List<Integer> brokers = services.brokers(request).all(view).stream().map(Node::id).toList();
+        List<Node> brokers = services.brokers(request).all(view);
         return groups.stream()
                 .map(CoordinatorTopic::indexOf)
                 .distinct()
+                .filter(
+                        index ->
+                                coordinator(view, brokers, index).errorCode() != Errors.NONE.code())
                 .flatMap(index -> CoordinatorTopic.KAFKA_OFFSETS.partition(view, index).stream())
-                .filter(partition -> !brokers.contains(partition.lastSegment().leaderNode()))
                 .map(TopicMetadata::name)
                 .toList();
     }
