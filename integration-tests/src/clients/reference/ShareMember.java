@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
@@ -85,6 +86,21 @@ final class ShareMember {
         } while (acquired.size() > before);
         held.putAll(acquired);
         return error.name() + " " + acquired;
+    }
+
+    /** Fetches and accepts until nothing arrives. Returns the records and the distinct results. */
+    String acceptAll() {
+        var accepted = new TreeMap<Long, String>();
+        var results = new TreeSet<String>();
+        String last = drain();
+        while (!held.isEmpty()) {
+            var types = new TreeMap<Long, AcknowledgeType>();
+            held.keySet().forEach(offset -> types.put(offset, AcknowledgeType.ACCEPT));
+            held.forEach((offset, record) -> accepted.merge(offset, record, String::concat));
+            results.add(acknowledge(types));
+            last = drain();
+        }
+        return accepted + " " + results + ", then " + last;
     }
 
     String acknowledge(SortedMap<Long, AcknowledgeType> types) {

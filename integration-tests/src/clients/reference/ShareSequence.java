@@ -132,13 +132,25 @@ final class ShareSequence {
         }
     }
 
+    /**
+     * Walrus redelivers a closed session's records a few at a time, to isolate a bad one. They are
+     * therefore compared once all of them have been accepted.
+     */
     private void closeSession(Both<ShareMember> member) {
+        boolean releasesRecords = !member.kafka().held.isEmpty();
         member.compare(
                 "ShareAcknowledge that closes "
                         + (member.kafka().hasSession() ? "a" : "no")
                         + " session",
                 "member " + members.indexOf(member),
                 ShareMember::closeSession);
+        if (releasesRecords) {
+            member.compare(
+                    "ShareFetch that accepts everything",
+                    "member " + members.indexOf(member),
+                    ShareMember::acceptAll);
+            closeSession(member);
+        }
     }
 
     private static void heartbeat(Both<ShareMember> member, String situation, int epoch) {
