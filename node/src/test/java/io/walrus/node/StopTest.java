@@ -8,6 +8,7 @@ import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -18,10 +19,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A stop stores the cursors, and reports its end even if Vert.x was closed as its last step. */
 @Tag("slow")
 class StopTest {
+
+    private static final int ENTRIES = 2_000;
 
     @TempDir private Path dir;
 
@@ -54,31 +58,73 @@ class StopTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"at-least-once", "at-most-once"})
+    void plannedStopNeitherSkipsNorRepeatsForAReaderThatKeepsReading(String reads) {
+        int next;
+        try (NodeFixture node = NodeFixture.start(dir)) {
+            next = readDuringStop(node.node(), reads);
+        }
+        try (NodeFixture node = NodeFixture.start(dir);
+                RawClient client = node.connect()) {
+            client.ask("PUT t " + ENTRIES);
+            assertThat(client.ask("GET t")).isEqualTo("OK " + next);
+        }
+    }
+
+    /** At least one of the two nodes forwards the reads. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void readerOfAStoppingNodeContinuesAtAnother(int stopping) throws IOException {
+        Vertx vertx = Vertx.vertx();
+        LocalCluster cluster = LocalCluster.create(vertx, dir, 3, 0, draft -> {});
+        try {
+            NodeFixture.await(cluster.start());
+            int next = readDuringStop(cluster.nodes().get(stopping), "at-most-once");
+            try (RawClient client = RawClient.connect(cluster.nodes().get(2).clientPort())) {
+                client.ask("PUT t " + ENTRIES);
+                assertThat(client.ask("GET t")).isEqualTo("OK " + next);
+            }
+        } finally {
+            NodeFixture.await(cluster.stop().eventually(vertx::close));
+        }
+    }
+
     @Test
-    void plannedStopRepeatsNoEntryOfAReaderThatKeepsReading() {
-        int next = 0;
+    void consumerThatDoesNotReadItsRepliesCannotPreventAStop() {
         try (NodeFixture node = NodeFixture.start(dir);
                 RawClient client = node.connect()) {
             client.ask("REGISTER t");
-            assertThat(client.ask("READS t at-least-once")).isEqualTo("OK");
+            for (int entry = 0; entry < 32; entry++) {
+                assertThat(client.ask("PUT t " + "x".repeat(1_000_000))).isEqualTo("OK");
+            }
+            String[] reads = Collections.nCopies(32, "GET t").toArray(String[]::new);
+            assertThat(client.sendBytes(RawClient.frames(reads)).receive()).startsWith("OK x");
+
+            NodeFixture.await(node.node().stop());
+        }
+    }
+
+    /** Returns how many entries of a new topic a reader has received before the node stopped. */
+    private static int readDuringStop(WalrusNode node, String reads) {
+        int count = 0;
+        try (RawClient client = RawClient.connect(node.clientPort())) {
+            client.ask("REGISTER t");
+            assertThat(client.ask("READS t " + reads)).isEqualTo("OK");
             List<Buffer> entries =
-                    IntStream.range(0, 900).mapToObj(entry -> Buffer.buffer("" + entry)).toList();
-            NodeFixture.await(node.node().client().appendBatch("t", entries));
-            Future<Void> stopped = node.node().stop();
+                    IntStream.range(0, ENTRIES).mapToObj(one -> Buffer.buffer("" + one)).toList();
+            NodeFixture.await(node.client().appendBatch("t", entries));
+            Future<Void> stopped = node.stop();
             try {
-                while (client.ask("GET t").equals("OK " + next)) {
-                    next++;
+                while (client.ask("GET t").equals("OK " + count)) {
+                    count++;
                 }
             } catch (UncheckedIOException closed) {
                 // The node has closed its port.
             }
             NodeFixture.await(stopped);
         }
-        try (NodeFixture node = NodeFixture.start(dir);
-                RawClient client = node.connect()) {
-            client.ask("PUT t 900");
-            assertThat(client.ask("GET t")).isEqualTo("OK " + next);
-        }
+        return count;
     }
 
     @Test

@@ -95,6 +95,8 @@ final class ClientSession {
     private boolean closing;
     private boolean isPeer;
     private boolean isActive;
+    private boolean mayConsume = true;
+    private boolean hasConsumed;
 
     private long lastRequestNanos;
     private long partialSinceNanos;
@@ -238,6 +240,7 @@ final class ClientSession {
                 requestMemoryBytes -= batch.release();
             }
             hasShortReplies = batch.hasShortReplies();
+            hasConsumed |= batch.group == Verb.Group.SHARED_CURSOR;
             running.add(batch);
             dispatcher.start(batch, (index, reply) -> settle(batch, index, reply), afterSettling);
             if (batch.isSettled()) {
@@ -272,6 +275,9 @@ final class ClientSession {
     }
 
     private boolean mayStart(RequestBatch batch) {
+        if (!mayConsume && batch.group == Verb.Group.SHARED_CURSOR) {
+            return false;
+        }
         if (running.count() == 0) {
             return RequestBatch.isPipelined(batch.group)
                     || !socket.writeQueueFull() && hasReplyMemory(batch);
@@ -583,6 +589,17 @@ final class ClientSession {
     private void closeAbruptly() {
         forgetRequests();
         channel.close();
+    }
+
+    /** Starts no further request at a shared cursor. */
+    void stopConsuming() {
+        mayConsume = false;
+    }
+
+    /** Whether closing now could lose entries that a shared cursor has passed. */
+    boolean isConsuming() {
+        return (hasConsumed && unsentBytes > 0)
+                || unanswered.stream().anyMatch(batch -> batch.group == Verb.Group.SHARED_CURSOR);
     }
 
     /** The connection is gone: nothing is begun any more; answers under way go nowhere. */

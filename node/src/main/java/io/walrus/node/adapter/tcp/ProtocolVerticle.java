@@ -37,6 +37,11 @@ public final class ProtocolVerticle extends VerticleBase {
     private static final long CHECKS_PER_IDLE_LIMIT = 16;
     private static final long NO_TIMER = -1;
 
+    /** A consumer that does not read its replies must not keep the node from stopping. */
+    private static final long CONSUMERS_MILLIS_MAX = 2_000;
+
+    private static final long CONSUMERS_CHECK_MILLIS = 10;
+
     private final ProtocolOptions options;
     private final ListeningPort port;
     private final Services services;
@@ -45,6 +50,7 @@ public final class ProtocolVerticle extends VerticleBase {
     private final LongSupplier clockNanos;
     private final Set<ClientSession> sessions = new HashSet<>();
     private NetServer server;
+    private boolean isStopping;
 
     /** The timer of the next check, or {@link #NO_TIMER}. */
     private long timerId = NO_TIMER;
@@ -179,6 +185,9 @@ public final class ProtocolVerticle extends VerticleBase {
                 .logins()
                 .chargeWith(share::charge, why -> session.refuseAndClose(ErrorCode.BUSY, why));
         sessions.add(session);
+        if (isStopping) {
+            session.stopConsuming();
+        }
         checkSoon();
         socket.handler(read -> session.onRead(read, clockNanos.getAsLong()));
         socket.drainHandler(drained -> session.onDrain());
@@ -206,8 +215,18 @@ public final class ProtocolVerticle extends VerticleBase {
         }
     }
 
+    /** Clients resend other requests, but a shared cursor does not deliver its entries again. */
     @Override
     public Future<?> stop() {
-        return server.close();
+        isStopping = true;
+        sessions.forEach(ClientSession::stopConsuming);
+        return awaitConsumers(CONSUMERS_MILLIS_MAX).eventually(server::close);
+    }
+
+    private Future<Void> awaitConsumers(long millisLeft) {
+        return millisLeft > 0 && sessions.stream().anyMatch(ClientSession::isConsuming)
+                ? vertx.timer(CONSUMERS_CHECK_MILLIS)
+                        .compose(due -> awaitConsumers(millisLeft - CONSUMERS_CHECK_MILLIS))
+                : Future.succeededFuture();
     }
 }
