@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -88,15 +89,20 @@ final class ShareMember {
         return error.name() + " " + acquired;
     }
 
-    /** Fetches and accepts until nothing arrives. Returns the records and the distinct results. */
+    /** Accepts whatever arrives, until nothing does. Returns that, and the distinct results. */
     String acceptAll() {
+        Set<Long> kept = Set.copyOf(held.keySet());
         var accepted = new TreeMap<Long, String>();
         var results = new TreeSet<String>();
         String last = drain();
-        while (!held.isEmpty()) {
+        while (held.size() > kept.size()) {
             var types = new TreeMap<Long, AcknowledgeType>();
-            held.keySet().forEach(offset -> types.put(offset, AcknowledgeType.ACCEPT));
-            held.forEach((offset, record) -> accepted.merge(offset, record, String::concat));
+            for (var record : held.entrySet()) {
+                if (!kept.contains(record.getKey())) {
+                    types.put(record.getKey(), AcknowledgeType.ACCEPT);
+                    accepted.merge(record.getKey(), record.getValue(), String::concat);
+                }
+            }
             results.add(acknowledge(types));
             last = drain();
         }

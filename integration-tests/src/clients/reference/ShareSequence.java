@@ -1,5 +1,6 @@
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -84,6 +85,7 @@ final class ShareSequence {
                     member.compare(
                             "ShareFetch with a wrong epoch", "", ShareMember::fetchWithWrongEpoch);
             case 7 -> acceptForeignRecord(member);
+            case 8 -> releaseUpToTheLimit(member);
             default -> acknowledge(member);
         }
     }
@@ -120,6 +122,32 @@ final class ShareSequence {
         if (!types.isEmpty()) {
             member.compare("ShareAcknowledge", types, one -> one.acknowledge(types));
         }
+        if (Collections.frequency(types.values(), AcknowledgeType.RELEASE) > 1) {
+            acceptReleased(member);
+        }
+    }
+
+    /**
+     * Walrus redelivers records that were released together a few at a time, to isolate a bad one.
+     * They are therefore compared once all of them have been accepted.
+     */
+    private void acceptReleased(Both<ShareMember> member) {
+        member.compare(
+                "ShareFetch that accepts everything",
+                "member " + members.indexOf(member),
+                ShareMember::acceptAll);
+    }
+
+    private void releaseUpToTheLimit(Both<ShareMember> member) {
+        var held = member.kafka().held;
+        if (held.isEmpty()) {
+            return;
+        }
+        var types = new TreeMap<>(Map.of(held.firstKey(), AcknowledgeType.RELEASE));
+        while (held.containsKey(types.firstKey())) {
+            member.compare("ShareAcknowledge", types, one -> one.acknowledge(types));
+            drain(member);
+        }
     }
 
     /** Accepts a record that another member holds. */
@@ -132,10 +160,6 @@ final class ShareSequence {
         }
     }
 
-    /**
-     * Walrus redelivers a closed session's records a few at a time, to isolate a bad one. They are
-     * therefore compared once all of them have been accepted.
-     */
     private void closeSession(Both<ShareMember> member) {
         boolean releasesRecords = !member.kafka().held.isEmpty();
         member.compare(
@@ -145,10 +169,7 @@ final class ShareSequence {
                 "member " + members.indexOf(member),
                 ShareMember::closeSession);
         if (releasesRecords) {
-            member.compare(
-                    "ShareFetch that accepts everything",
-                    "member " + members.indexOf(member),
-                    ShareMember::acceptAll);
+            acceptReleased(member);
             closeSession(member);
         }
     }
