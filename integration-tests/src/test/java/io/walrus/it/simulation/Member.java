@@ -330,7 +330,10 @@ final class Member implements MetadataService {
         if (unanswered.remove(deadlineNanos)) {
             late.ended(deadlineNanos, process.nanoTime());
         }
-        live = renewal.live();
+        // A real heartbeat has timed out by then, so it cannot bring a former leader's verdict.
+        if (!LeaseTerms.isReached(deadlineNanos, process.nanoTime())) {
+            live = renewal.live();
+        }
         store(renewal.version(), () -> extendLease(renewal, deadlineNanos));
     }
 

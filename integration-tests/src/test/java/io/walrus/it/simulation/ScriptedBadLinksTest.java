@@ -125,6 +125,32 @@ final class ScriptedBadLinksTest {
                 });
     }
 
+    /** Such a link yields few replies, always has a probe in flight, and is not quite broken. */
+    @ParameterizedTest
+    @ValueSource(ints = {1_650, 2_000, 2_400})
+    void linksThatTakeSecondsAreFoundInTimeAndStayKnown(int oneWayMillis) {
+        run(
+                3,
+                script -> {
+                    int sick = metadataLeader(script);
+                    rollTo(script, sick);
+                    var late = new Fault.Slow(oneWayMillis);
+                    script.cluster.network.impairFrom(sick, late, Port.RAFT);
+                    script.cluster.network.impairTo(sick, late, Port.RAFT);
+                    assertServiceWithout(
+                            script, sick, Set.of(HealthCode.LINK_SLOW, HealthCode.LINK_BROKEN));
+
+                    var verdicts =
+                            script.cluster
+                                    .machine(sick)
+                                    .running()
+                                    .orElseThrow()
+                                    .store()
+                                    .sickNodes();
+                    assertThat(time.runUntil(() -> verdicts.own().isEmpty(), 60_000)).isFalse();
+                });
+    }
+
     @Test
     void slowLinkBetweenDistantMembersOfALargerClusterIsFound() {
         run(

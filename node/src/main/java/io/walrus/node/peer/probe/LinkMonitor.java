@@ -47,7 +47,7 @@ public final class LinkMonitor implements MaintainedPart {
 
     private static final long ALERT_MILLIS = 50;
 
-    /** The additional probes carry no reports. */
+    /** Only the first probe of a link in each round carries reports. */
     private static final byte[] PING = {};
 
     private final LeaseHolder self;
@@ -64,6 +64,9 @@ public final class LinkMonitor implements MaintainedPart {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final AtomicBoolean isAwaitingLoops = new AtomicBoolean();
     private final LinkReports reports = new LinkReports();
+
+    /** The probed nodes that have not been sent this round's message yet. */
+    private final Set<Integer> uninformed = new HashSet<>();
 
     private Map<Integer, LinkReport> current = Map.of();
     private List<Link> probed = List.of();
@@ -132,7 +135,7 @@ public final class LinkMonitor implements MaintainedPart {
         }
         update(metadata.view(), liveNodes.get(), flagsOfOtherParts());
         List<Link> due = probed();
-        due.forEach(link -> probe(link, message));
+        due.forEach(this::probe);
         if (store.syncsEachAppend() && isAskedFor(Flag.SLOW_SYNCS)) {
             store.syncTimes().probe();
         }
@@ -143,7 +146,7 @@ public final class LinkMonitor implements MaintainedPart {
     }
 
     private boolean probeWhileAlert() {
-        probed().stream().filter(this::isReporting).forEach(link -> probe(link, PING));
+        probed().stream().filter(this::isReporting).forEach(this::probe);
         if (isAwaitingLoops.compareAndSet(false, true)) {
             long sinceMillis = nowMillis();
             Stages.onSuccess(peers.awaitEventLoops(), done -> noteLoops(sinceMillis));
@@ -187,6 +190,8 @@ public final class LinkMonitor implements MaintainedPart {
         publish(reports.current(members, now));
         probed = links.nextRound(current.keySet(), now);
         message = LinkReports.messageOf(own, current, live).encode();
+        uninformed.clear();
+        probed.forEach(link -> uninformed.add(link.node().id()));
         Optional<Sickness> before = store.sickNodes().own().filter(Sickness::isAvoided);
         // A sick node that hears nothing has no reason to think that it has recovered.
         if (before.isEmpty() || !delays.isCutOff(now) || probed.isEmpty()) {
@@ -236,10 +241,10 @@ public final class LinkMonitor implements MaintainedPart {
         return Optional.ofNullable(all.get(node)).flatMap(LinkReport::finding);
     }
 
-    private void probe(Link link, byte[] sent) {
+    private void probe(Link link) {
         if (begin(link, Port.RAFT)) {
             Stages.onComplete(
-                    gossip.exchange(link.node(), sent).thenAccept(this::receive),
+                    gossip.exchange(link.node(), nextMessage(link)).thenAccept(this::receive),
                     (reply, failure) -> ended(link, Port.RAFT, failure == null));
         }
         // A node that is down or runs an earlier release is not judged.
@@ -248,6 +253,10 @@ public final class LinkMonitor implements MaintainedPart {
                     peers.askNode(link.node(), new Command.Hello()),
                     reply -> ended(link, Port.CLIENT, reply instanceof Reply.Json));
         }
+    }
+
+    private synchronized byte[] nextMessage(Link link) {
+        return uninformed.remove(link.node().id()) ? message : PING;
     }
 
     private byte[] answer(byte[] request) {

@@ -72,7 +72,7 @@ final class RoundTrips {
         }
         isUnanswered = false;
         long tookMillis = nowMillis - askedMillis;
-        if (askedMillis - episodeEndMillis > QUIET_MILLIS) {
+        if (!continuesEpisode()) {
             delayMillis = 0;
             lateReplies = 0;
         }
@@ -93,9 +93,7 @@ final class RoundTrips {
         if (waitedMillis >= LASTING_MILLIS) {
             return Grade.BROKEN;
         }
-        if (lateReplies >= LATE_REPLIES_MIN
-                && delayMillis >= SLOW_DELAY_MILLIS
-                && episodeEndMillis - episodeStartMillis >= LASTING_MILLIS) {
+        if (isSlow(lateReplies, delayMillis, episodeEndMillis) || willBeSlow(waitedMillis)) {
             return Grade.SLOW;
         }
         if (waitedMillis >= LASTING_MILLIS / 2) {
@@ -103,6 +101,23 @@ final class RoundTrips {
         }
         long totalMillis = delayMillis + (isLate(waitedMillis) ? waitedMillis : 0);
         return totalMillis >= DOUBTFUL_DELAY_MILLIS ? Grade.DOUBTFUL : Grade.GOOD;
+    }
+
+    /** A probe that is already late counts, because its reply may take several more seconds. */
+    private boolean willBeSlow(long waitedMillis) {
+        return isLate(waitedMillis)
+                && continuesEpisode()
+                && isSlow(lateReplies + 1, delayMillis + waitedMillis, askedMillis + waitedMillis);
+    }
+
+    private boolean isSlow(int replies, long totalMillis, long endMillis) {
+        return replies >= LATE_REPLIES_MIN
+                && totalMillis >= SLOW_DELAY_MILLIS
+                && endMillis - episodeStartMillis >= LASTING_MILLIS;
+    }
+
+    private boolean continuesEpisode() {
+        return askedMillis - episodeEndMillis <= QUIET_MILLIS;
     }
 
     /** Whether a late reply has just arrived. That is never true of a node that is down. */

@@ -29,6 +29,24 @@ final class RoundTripsTest {
     }
 
     @Test
+    void thirdLateProbeCountsBeforeItsReplyArrives() {
+        probe(1, 1);
+        probe(2, 3_900);
+        link.begin(nowMillis);
+        assertThat(link.grade(nowMillis + 100)).isEqualTo(Grade.DOUBTFUL);
+        assertThat(link.grade(nowMillis + 200)).isEqualTo(Grade.SLOW);
+    }
+
+    @Test
+    void lateProbeAfterAQuietPeriodDoesNotExtendAnEpisode() {
+        probe(1, 1);
+        probe(2, 3_900);
+        nowMillis += 3_000;
+        link.begin(nowMillis);
+        assertThat(link.grade(nowMillis + 200)).isEqualTo(Grade.DOUBTFUL);
+    }
+
+    @Test
     void refusedProbesCountAsSilenceAndOneReplyEndsIt() {
         for (; nowMillis < 4_000; nowMillis += 500) {
             assertThat(link.grade(nowMillis)).isNotEqualTo(Grade.BROKEN);
