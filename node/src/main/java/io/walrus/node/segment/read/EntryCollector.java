@@ -39,7 +39,7 @@ public final class EntryCollector implements RecordSink {
     private final EncodedEntries.Builder entries = new EncodedEntries.Builder();
 
     /** The fields that precede the stored bytes of the current entry. */
-    private final ByteBuffer head = EntryForm.newHead();
+    private final ByteBuffer head = ByteBuffer.allocate(EntryForm.HEAD_BYTES_MAX);
 
     private long[] offsets;
     private long bytes;

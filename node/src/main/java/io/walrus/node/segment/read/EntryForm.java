@@ -15,10 +15,8 @@ public enum EntryForm {
     /** An entry of the reply to a {@link PlacedRead}. */
     PLACED;
 
-    /** Returns a buffer with room for any head, and for the flags of a record after it. */
-    static ByteBuffer newHead() {
-        return ByteBuffer.allocate(Long.BYTES + StoredRecord.PREFIX_BYTES + 1);
-    }
+    /** Room for any head, and for the flags of a record after it. */
+    static final int HEAD_BYTES_MAX = Long.BYTES + StoredRecord.PREFIX_BYTES + 1;
 
     boolean hasTopicOffset() {
         return this == RECORD || this == PLACED;

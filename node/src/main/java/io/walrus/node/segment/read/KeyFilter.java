@@ -31,7 +31,7 @@ final class KeyFilter implements RecordSink {
     private final int scannedBytesMax;
     private final boolean spansSegments;
     private final EncodedEntries.Builder matches = new EncodedEntries.Builder();
-    private final ByteBuffer head = EntryForm.newHead();
+    private final ByteBuffer head = ByteBuffer.allocate(EntryForm.HEAD_BYTES_MAX);
     private final List<Integer> segments = new ArrayList<>();
     private int matchedBytesLeft;
     private long scannedBytes;
