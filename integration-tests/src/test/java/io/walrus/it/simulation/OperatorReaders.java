@@ -105,7 +105,7 @@ final class OperatorReaders {
             assertThat(to.in(partition))
                     .as("the refused offset")
                     .isLessThanOrEqualTo(partition.afterHoles(at));
-        } else if (to.in(partition) > at || at == 0 && !result.out().strip().equals("OK 1:0")) {
+        } else if (to.in(partition) > at || (at == 0 && !result.out().strip().equals("OK 1:0"))) {
             // A cursor that has only passed empty segments is in use too.
             moved(SHARED, target, to);
         }
