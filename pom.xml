@@ -5,7 +5,7 @@
 
   <groupId>io.walrus</groupId>
   <artifactId>walrus-parent</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <packaging>pom</packaging>
   <name>Walrus on the JVM</name>
   <description>A distributed log on a very fast storage engine: embedded log, verticle, or fault-tolerant cluster.</description>

@@ -21,7 +21,7 @@
       <dependency>
         <groupId>io.walrus</groupId>
         <artifactId>walrus-bom</artifactId>
-        <version>0.6.0</version>
+        <version>0.7.0</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

@@ -144,7 +144,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: walrus}
       containers:
         - name: walrus
-          image: registry.example.com/walrus:0.6.0
+          image: registry.example.com/walrus:0.7.0
           # Node ids start at 1, so pod walrus-0 is node 1.
           command:
             - sh

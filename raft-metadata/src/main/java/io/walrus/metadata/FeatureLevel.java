@@ -34,9 +34,10 @@ import java.util.concurrent.CompletionStage;
  * <tr><td>10</td><td>The formats that are new in version 0.4.0, such as batches that are stored whole.</td></tr>
  * <tr><td>11</td><td>The formats that are new in version 0.5.0, such as claims on the object store.</td></tr>
  * <tr><td>12</td><td>The formats that are new in version 0.6.0.</td></tr>
+ * <tr><td>13</td><td>The formats that are new in version 0.7.0.</td></tr>
  * </table>
  *
- * <p>The levels up to 11 are released, so no format may be added to them.
+ * <p>The levels up to 12 are released, so no format may be added to them.
  */
 public final class FeatureLevel {
     /** The level of the first release. */
@@ -81,8 +82,11 @@ public final class FeatureLevel {
     /** Every format that is new in version 0.6.0. */
     public static final int RESILIENCE = 12;
 
+    /** Every format that is new in version 0.7.0. */
+    public static final int INTEGRITY = 13;
+
     /** The highest level that this release supports. */
-    public static final int NEWEST = 12;
+    public static final int NEWEST = 13;
 
     private FeatureLevel() {}
 

@@ -174,7 +174,7 @@ class CommandLineJarTest {
     @Test
     void helpAndVersionGoToStandardOutput() {
         assertThat(process("--help").out()).contains("put").contains("node").contains("demo");
-        assertThat(process("--version").out()).contains("0.6.0");
+        assertThat(process("--version").out()).contains("0.7.0");
         assertThat(walrus("put", "--help").out()).contains("--file");
     }
 }

@@ -73,7 +73,11 @@ public record UpgradeStatus(
                     new Level(
                             FeatureLevel.RESILIENCE,
                             "counting uploads as pending until they can be attached, attaching safely from the cluster's own object store, merging uploaded segments that stay local, recognizing a repeated start of a transactional producer, and recording which work queues are native",
-                            "0.6.0"));
+                            "0.6.0"),
+                    new Level(
+                            FeatureLevel.INTEGRITY,
+                            "excusing deliveries that a shutdown has interrupted",
+                            "0.7.0"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {
         var supported = new TreeMap<Integer, Integer>();
