@@ -24,11 +24,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Every public type and member of every release is still there, for compiled programs and for
- * sources. {@code released/COMMIT/api.txt} lists them. To record a new release, add it to {@link
+ * sources. {@code released/RELEASE/api.txt} lists them. To record a new release, add it to {@link
  * Release} and run {@link #main} with its jar:
  *
  * <pre>
- * java -cp JAR:TEST_CLASS_PATH io.walrus.it.api.ReleasedApiTest integration-tests/src/test/resources/released/COMMIT/api.txt
+ * java -cp JAR:TEST_CLASS_PATH io.walrus.it.api.ReleasedApiTest integration-tests/src/test/resources/released/RELEASE/api.txt
  * </pre>
  */
 @Tag("slow")

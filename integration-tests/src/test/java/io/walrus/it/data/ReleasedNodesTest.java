@@ -57,10 +57,10 @@ class ReleasedNodesTest {
                 "b1f7dec/one-node",
                 "b1f7dec/three-nodes",
                 "ee2936d/three-nodes-killed",
-                "0abdb27/three-nodes-killed",
-                "b16573b/three-nodes-killed",
-                "063f2d5a/three-nodes-killed",
-                "fdaf95058/three-nodes-killed"
+                "0.2.0/three-nodes-killed",
+                "0.3.0/three-nodes-killed",
+                "0.4.0/three-nodes-killed",
+                "0.5.0/three-nodes-killed"
             })
     void directoriesOfKilledNodesOpen(String name) throws Exception {
         findEverythingAndContinue(name);
@@ -72,11 +72,11 @@ class ReleasedNodesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"0abdb27", "b16573b", "063f2d5a", "fdaf95058"})
-    void backupIsRestored(String commit) throws Exception {
-        release = Release.of(commit);
-        AcknowledgedEntries promised = promisedBy(release.commit() + "/three-nodes-killed");
-        unpack(release.commit() + "/backup");
+    @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0"})
+    void backupIsRestored(String label) throws Exception {
+        release = Release.of(label);
+        AcknowledgedEntries promised = promisedBy(release.label() + "/three-nodes-killed");
+        unpack(release.label() + "/backup");
         try (FixedCluster started = FixedCluster.embed(release, dir, 1, RecordTopics::nodeFlags)) {
             members = started;
             members.run("restore", dir.resolve("backup").toString());
@@ -87,7 +87,7 @@ class ReleasedNodesTest {
     @Test
     void singleTopicOfAnOldBackupGetsItsKafkaOffsets() throws Exception {
         release = Release.V0_2_0;
-        unpack("0abdb27/backup");
+        unpack("0.2.0/backup");
         try (FixedCluster started = FixedCluster.embed(release, dir, 1, RecordTopics::nodeFlags)) {
             members = started;
             members.run("restore", dir.resolve("backup").toString(), "--topic=orders", "--as=copy");
@@ -99,7 +99,7 @@ class ReleasedNodesTest {
     @Test
     void objectStoreOfALostClusterIsAttached() throws Exception {
         release = Release.V0_5_0;
-        unpack(release.commit() + "/three-nodes-killed", file -> !file.startsWith("node"));
+        unpack(release.label() + "/three-nodes-killed", file -> !file.startsWith("node"));
         try (FixedCluster empty = FixedCluster.embed(release, dir, 1, RecordTopics::nodeFlags)) {
             new ObjectTopics(empty).attachAndCheck();
         }
@@ -211,7 +211,7 @@ class ReleasedNodesTest {
 
     /** The directory that the release backed this cluster up to takes the next backup. */
     private void checkBackupContinues() throws IOException {
-        unpack(release.commit() + "/backup");
+        unpack(release.label() + "/backup");
         String backup = dir.resolve("backup").toString();
         members.run("backup", backup);
         members.run("backup", backup, "--verify");

@@ -34,7 +34,7 @@ import java.util.zip.ZipOutputStream;
  *
  * <pre>
  * java -Dwalrus.root=DIR -cp DIR/node/target/walrus.jar:TEST_CLASS_PATH \
- *     io.walrus.it.data.ReleasedNodesWriter integration-tests/src/test/resources/data/COMMIT</pre>
+ *     io.walrus.it.data.ReleasedNodesWriter integration-tests/src/test/resources/data/RELEASE</pre>
  *
  * <p>It also writes {@code state.json}, the last metadata of that cluster; compress it, and move it
  * to the resources of {@code MetadataCodecTest}.

@@ -10,30 +10,44 @@ import java.util.stream.Stream;
 
 /**
  * The released versions, oldest first. The first two share a version number, so they are named
- * after their commits. The files in {@code released/COMMIT} describe what a release added to the
+ * after their commits. The files in {@code released/RELEASE} describe what a release added to the
  * earlier ones.
  */
 public enum Release {
-    B1F7DEC("b1f7dec"),
-    EE2936D("ee2936d"),
-    V0_2_0("0abdb27"),
-    V0_3_0("b16573b"),
-    V0_4_0("063f2d5a"),
-    V0_5_0("fdaf95058");
+    B1F7DEC("b1f7dec", "b1f7dec"),
+    EE2936D("ee2936d", "ee2936d"),
+    V0_2_0("0.2.0", "0abdb27"),
+    V0_3_0("0.3.0", "b16573b"),
+    V0_4_0("0.4.0", "063f2d5a"),
+    V0_5_0("0.5.0", "fdaf95058"),
+    V0_6_0("0.6.0", "347208073");
 
+    private final String label;
     private final String commit;
 
-    Release(String commit) {
+    Release(String label, String commit) {
+        this.label = label;
         this.commit = commit;
     }
 
-    /** Returns the release with this {@link #commit}. */
-    public static Release of(String commit) {
-        return Stream.of(values()).filter(one -> one.commit.equals(commit)).findAny().orElseThrow();
+    /** Returns the release with this {@link #label}. */
+    public static Release of(String label) {
+        for (Release release : values()) {
+            if (release.label.equals(label)) {
+                return release;
+            }
+        }
+        List<String> labels = Stream.of(values()).map(Release::label).toList();
+        throw new IllegalArgumentException("expected one of " + labels + ", got " + label);
     }
 
     public boolean isAtLeast(Release other) {
         return compareTo(other) >= 0;
+    }
+
+    /** Returns the name of the release in paths and arguments, such as {@code 0.6.0}. */
+    public String label() {
+        return label;
     }
 
     /** Returns the abbreviated hash of the released commit. */
@@ -44,8 +58,7 @@ public enum Release {
     /** Returns the path of one of this release's files, such as {@code wire.txt}. */
     public Path file(String name) {
         try {
-            return Path.of(Release.class.getResource("/released/" + commit()).toURI())
-                    .resolve(name);
+            return Path.of(Release.class.getResource("/released/" + label).toURI()).resolve(name);
         } catch (URISyntaxException impossible) {
             throw new IllegalStateException(impossible);
         }

@@ -61,9 +61,9 @@ class ReleasedHttpTest {
             environment.put("WALRUS_CLUSTER_SECRET", "secret");
             environment.put("WALRUS_MONITOR_CHECK_MS", "100");
             flags.add("--tokens=" + Release.V0_3_0.file("tokens.json"));
-            flags.add("--object-store=" + dir.resolve(release.commit() + "-store"));
+            flags.add("--object-store=" + dir.resolve(release.label() + "-store"));
         }
-        node = JarNode.start(dir.resolve(release.commit()), environment, flags);
+        node = JarNode.start(dir.resolve(release.label()), environment, flags);
         try (var connection = new WireConnection(node.clientPort())) {
             if (needsToken(release)) {
                 assertThat(connection.ask("AUTH " + TOKEN)).isEqualTo("OK");

@@ -25,7 +25,7 @@ import java.util.zip.ZipInputStream;
  * -Dwalrus.released.dir=DIR} share their jars. If a jar cannot be built, the test that needs it
  * fails.
  *
- * <p>{@code -Dwalrus.released.jar.COMMIT=FILE} takes another jar instead.
+ * <p>{@code -Dwalrus.released.jar.RELEASE=FILE} takes another jar instead.
  */
 final class ReleasedJar {
 
@@ -43,7 +43,7 @@ final class ReleasedJar {
 
     private ReleasedJar() {}
 
-    /** Takes a release's commit and a file, and copies the release's jar there, for scripts. */
+    /** Takes a release's label and a file, and copies the release's jar there, for scripts. */
     public static void main(String[] arguments) throws IOException {
         Files.copy(path(Release.of(arguments[0])), Path.of(arguments[1]));
     }
@@ -51,7 +51,7 @@ final class ReleasedJar {
     /** Builds the jar if necessary. Threads and processes take turns, so only one builds it. */
     static synchronized Path path(Release release) throws IOException {
         String commit = release.commit();
-        String given = System.getProperty("walrus.released.jar." + commit);
+        String given = System.getProperty("walrus.released.jar." + release.label());
         if (given != null) {
             return Path.of(given).toRealPath();
         }
@@ -66,14 +66,15 @@ final class ReleasedJar {
                             StandardOpenOption.WRITE)) {
                 turn.lock();
                 if (!Files.exists(jar)) {
-                    build(commit, jar);
+                    build(release, jar);
                 }
             }
         }
         return jar;
     }
 
-    private static void build(String commit, Path jar) throws IOException {
+    private static void build(Release release, Path jar) throws IOException {
+        String commit = release.commit();
         Path target = Files.createDirectories(MODULE.resolve("target"));
         Path work = Files.createTempDirectory(target, "released-");
         try {
@@ -86,7 +87,7 @@ final class ReleasedJar {
         } catch (IOException failed) {
             throw new IOException(
                     "cannot build release %1$s (to use a jar that you have, set -Dwalrus.released.jar.%1$s=FILE): %2$s"
-                            .formatted(commit, failed.getMessage()),
+                            .formatted(release.label(), failed.getMessage()),
                     failed);
         } finally {
             remove(work);
