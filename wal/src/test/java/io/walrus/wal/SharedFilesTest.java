@@ -188,6 +188,56 @@ final class SharedFilesTest {
         requireWhole(1, 4);
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, 0", "false, 1", "true, 0", "true, 1"})
+    void anEntryAfterALossSurvivesTheRemovalOfTheDamagedSharedLog(boolean isJournaled, int lost) {
+        loseLastSharedEntryBeforeAnEmptyFile(
+                lost, isJournaled ? FsyncPolicy.each() : FsyncPolicy.none());
+        append(0, 1, lost + 1);
+        wal.sync();
+
+        removeDamagedSharedLogAndCutPower();
+        assertThat(Setups.textsFrom(wal, "t0", lost + 1)).containsExactly(text(0, lost + 1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aReportedLossKeepsItsOffsetAfterTheRemovalOfTheDamagedSharedLog(int lost) {
+        loseLastSharedEntryBeforeAnEmptyFile(lost, FsyncPolicy.none());
+
+        removeDamagedSharedLogAndCutPower();
+        assertThat(wal.endOffset("t0")).isEqualTo(lost + 1);
+        assertThat(damagedTopics()).containsExactly("t0");
+    }
+
+    /** A shared entry that no index lists rots, and a power cut tears the topic's own first one. */
+    private void loseLastSharedEntryBeforeAnEmptyFile(int lost, FsyncPolicy policyAfterwards) {
+        options = options.fsync(FsyncPolicy.none());
+        restartOn(new SimulatedDisk(1));
+        wal.create("t0");
+        append(1, TOPICS, 0);
+        IntStream.rangeClosed(0, lost).forEach(entry -> append(0, 1, entry));
+        append(1, 2, 1);
+        wal.sync();
+        wal.append("t0", Setups.bytes("x".repeat(100_000)));
+        disk = disk.crashKeeping(true);
+        Path ownFile = streamFiles().get(0);
+        disk.truncate(ownFile, 50_000);
+        damage(text(0, lost));
+        options = options.fsync(policyAfterwards);
+        restartOn(disk);
+        assertThat(wal.endOffset("t0")).isEqualTo(lost + 1);
+        assertThat(damagedTopics()).contains("t0");
+    }
+
+    private void removeDamagedSharedLogAndCutPower() {
+        Path firstSharedFile = streamFiles().get(1);
+        wal.deleteAll(names(1, TOPICS));
+        runTasks();
+        assertThat(streamFiles()).doesNotContain(firstSharedFile);
+        restartOn(disk.crashKeeping(false));
+    }
+
     @Test
     void aMissingFileIsReportedForTheTopicsThatUsedIt() {
         fill();

@@ -87,9 +87,14 @@ final class ChainScan {
         }
     }
 
+    /**
+     * A mark counts even if it covers no frame, because it is written only when everything before
+     * its file is durable. It may be the only record that an earlier opening has reported a gap
+     * before an empty file: the damage that explained the gap can be gone by now.
+     */
     private static boolean isDurable(RecoveredFile file, FrameScan scan) {
         return file.header() == null && !file.unwritten()
-                || file.mark().bytes() > FileHeader.BYTES
+                || file.mark().bytes() >= FileHeader.BYTES
                 || scan != null && scan.durableBytes() > FileHeader.BYTES;
     }
 
