@@ -149,6 +149,18 @@ class ClientDependencyRulesTest {
                     .haveSimpleName("WalrusCommandLine");
 
     @ArchTest
+    static final ArchRule connectionsHaveOnePublicEntryPoint =
+            classes()
+                    .that()
+                    .resideInAPackage("io.walrus.client.connection")
+                    .and()
+                    .areTopLevelClasses()
+                    .and()
+                    .doNotHaveSimpleName("Connections")
+                    .should()
+                    .notBePublic();
+
+    @ArchTest
     static final ArchRule commandLineHasOnePublicEntryPoint =
             classes()
                     .that()

@@ -44,7 +44,7 @@ final class AppendFailures {
                                 INTERNAL,
                                 OUT_OF_ORDER ->
                                 false;
-                        case UNAUTHORIZED -> !ClientLogin.isInterruption(failure);
+                        case UNAUTHORIZED -> !WalrusClientException.isInterruptedLogin(failure);
                         default -> true;
                     };
             default -> true;

@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.TopicRecord;
 import java.time.Instant;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.walrus.client;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PinnedCommand;

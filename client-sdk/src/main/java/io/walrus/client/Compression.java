@@ -26,7 +26,7 @@ public enum Compression {
     /** Needs {@code com.github.luben:zstd-jni}. */
     ZSTD;
 
-    BatchCodec codec() {
+    private BatchCodec codec() {
         return BatchCodec.valueOf(name());
     }
 

@@ -4,6 +4,7 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.common.Contexts;
 import io.walrus.internal.Takes;
 import io.walrus.internal.wire.TakeOrigin;
 import io.walrus.protocol.ErrorCode;

@@ -7,6 +7,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.client.ClientMetrics.Outcome;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand.GiveBack;
 import java.lang.System.Logger.Level;

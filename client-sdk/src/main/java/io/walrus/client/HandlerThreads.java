@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.client.BlockingWorker.EntryHandler;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.GroupCommand.GiveBack;
 import java.time.Duration;
 import java.util.HashSet;

@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.walrus.client.common.Contexts;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;

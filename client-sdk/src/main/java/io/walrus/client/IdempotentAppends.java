@@ -4,6 +4,11 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.client.common.AdmissionGate;
+import io.walrus.client.common.Contexts;
+import io.walrus.client.common.Leaders;
+import io.walrus.client.common.ReconnectBackoff;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.Partition;
@@ -35,7 +40,7 @@ final class IdempotentAppends {
 
     private final Vertx vertx;
     private final Context eventLoop;
-    private final LeaderConnections leaders;
+    private final Leaders leaders;
     private final WalrusClientOptions options;
     private final LongSupplier nanoClock;
     private final ReconnectBackoff pause;
@@ -55,8 +60,7 @@ final class IdempotentAppends {
     IdempotentAppends(
             Vertx vertx,
             Context eventLoop,
-            NodeConnection any,
-            LeaderConnections leaders,
+            Leaders leaders,
             WalrusClientOptions options,
             LongSupplier nanoClock) {
         this.vertx = vertx;
@@ -64,11 +68,15 @@ final class IdempotentAppends {
         this.leaders = leaders;
         this.options = options;
         this.nanoClock = nanoClock;
-        this.pause = new ReconnectBackoff(options, new Random());
+        this.pause =
+                new ReconnectBackoff(
+                        options.getReconnectPauseMillisMin(),
+                        options.getReconnectPauseMillisMax(),
+                        new Random());
         this.gate = new AdmissionGate(options.getPendingMax(), options.getPendingBytesMax());
-        this.producers = new TopicProducers(topic -> new TopicProducer(topic, this, any, leaders));
+        this.producers = new TopicProducers(topic -> new TopicProducer(topic, this, leaders));
         this.resumingProducers =
-                new TopicProducers(topic -> new TopicProducer(topic, this, any, leaders));
+                new TopicProducers(topic -> new TopicProducer(topic, this, leaders));
     }
 
     /**
@@ -119,7 +127,8 @@ final class IdempotentAppends {
         String topic = append.plain.topic();
         long bytes = append.bytes;
         if (!gate.tryEnter(bytes)) {
-            return Future.failedFuture(gate.refusal());
+            return Future.failedFuture(
+                    WalrusClientException.notSent(Kind.OVERLOADED, gate.whyFull(), null));
         }
         // Looked at after the gate: close() waits for all that passed it.
         if (closed) {

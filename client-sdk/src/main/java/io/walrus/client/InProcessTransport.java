@@ -4,6 +4,9 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.client.common.AdmissionGate;
+import io.walrus.client.common.Contexts;
+import io.walrus.client.common.NodeConnection;
 import io.walrus.internal.InProcessLink;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -67,8 +70,7 @@ final class InProcessTransport implements CommandTransport {
                 new IdempotentAppends(
                         eventLoop.owner(),
                         eventLoop,
-                        connection,
-                        LeaderConnections.only(connection),
+                        () -> connection,
                         unlimited,
                         System::nanoTime);
     }
@@ -265,11 +267,6 @@ final class InProcessTransport implements CommandTransport {
 
     /** The producers' way to the node, which forwards their requests to the leaders. */
     private final class Direct implements NodeConnection {
-        @Override
-        public Future<Reply> send(Command command) {
-            return sendAhead(command);
-        }
-
         @Override
         public Future<Reply> sendTry(Command command) {
             return sendAhead(command);

@@ -1,6 +1,7 @@
 package io.walrus.client;
 
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.common.ReplyContents;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
@@ -15,9 +16,9 @@ record Incarnation(long topicId, long groupId) {
 
     /** The ids in a reply to STATE or GROUP; {@link #ANY} if the server does not report them. */
     static Incarnation in(Reply reply) {
-        JsonObject state = Replies.jsonOrEmpty(reply);
+        JsonObject state = ReplyContents.jsonOrEmpty(reply);
         return new Incarnation(
-                Replies.number(state, "topic_id"), Replies.number(state, "group_id"));
+                ReplyContents.number(state, "topic_id"), ReplyContents.number(state, "group_id"));
     }
 
     /** Like {@link #in}, but throws if a server that knows the verb has refused the question. */

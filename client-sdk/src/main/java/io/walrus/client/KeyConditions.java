@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.client.common.Contexts;
 import io.walrus.internal.KeyPage;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;

@@ -3,10 +3,8 @@ package io.walrus.client;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.walrus.internal.KeyPage;
+import io.walrus.client.common.ReplyContents;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.Reply;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +28,10 @@ final class Measurements {
                             isLongPoll,
                             System.nanoTime() - startNanos,
                             errorOf(result));
-                    List<Buffer> entries = entriesOf(command.unpinned(), result.result());
+                    List<Buffer> entries =
+                            ReplyContents.entriesOf(command.unpinned(), result.result());
                     if (!entries.isEmpty()) {
-                        metrics.entriesReceived(entries.size(), bytesOf(entries));
+                        metrics.entriesReceived(entries.size(), ReplyContents.bytesOf(entries));
                     }
                 });
     }
@@ -43,7 +42,7 @@ final class Measurements {
             return stored;
         }
         List<Buffer> entries = append.entries();
-        long bytes = bytesOf(entries);
+        long bytes = ReplyContents.bytesOf(entries);
         return stored.onSuccess(place -> metrics.entriesAppended(entries.size(), bytes));
     }
 
@@ -59,39 +58,5 @@ final class Measurements {
             return errorOf(result.cause());
         }
         return result.result() instanceof Reply.Err err ? err.code().name() : null;
-    }
-
-    static List<Buffer> entriesOf(Command command, @Nullable Reply reply) {
-        if (reply instanceof Reply.Batch batch) {
-            // The reply to READKEY starts with a header.
-            return KeyPage.isReplyTo(command) ? PlacedRead.recordsIn(batch) : batch.entries();
-        }
-        if (reply instanceof Reply.OkPayload one) {
-            return List.of(one.payload());
-        }
-        if (reply instanceof Reply.Fetched one) {
-            return List.of(one.payload());
-        }
-        if (!(reply instanceof Reply.Entries some) || some.entries().isEmpty()) {
-            return List.of();
-        }
-        if (command instanceof Command.GetCounted || command instanceof GroupCommand.TakeAny) {
-            // The first element is the number of missed entries, or their origin.
-            return some.entries().subList(1, some.entries().size());
-        }
-        // Other requests use this form of reply for receipts.
-        return command instanceof Command.GetBatch
-                        || command instanceof GroupCommand.Take
-                        || command instanceof GroupCommand.TakeRecords
-                ? some.entries()
-                : List.of();
-    }
-
-    static long bytesOf(List<Buffer> entries) {
-        long bytes = 0;
-        for (Buffer entry : entries) {
-            bytes += entry.length();
-        }
-        return bytes;
     }
 }

@@ -5,6 +5,8 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.common.Contexts;
+import io.walrus.client.common.NodeConnection;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.lang.System.Logger.Level;
@@ -29,7 +31,7 @@ final class MergedReads {
     /** The limit on batches that are being read or waiting for the stream, apart from waits. */
     private static final int BATCHES_MAX = 8;
 
-    private static final int WAITS_MAX = ConnectionPool.IDLE_MAX;
+    private static final int WAITS_MAX = NodeConnection.IDLE_MAX;
 
     /** A partition that has missed a WAITANY cannot join the others until it ends. */
     private static final int SHARED_WAIT_MILLIS = 5_000;

@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.TopicName;
 import java.util.HashMap;
 import java.util.Map;

@@ -3,6 +3,8 @@ package io.walrus.client;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.walrus.client.common.ClientLog;
+import io.walrus.client.common.Contexts;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +31,7 @@ final class PullLoop<T> {
         void onStall(Throwable failure);
     }
 
-    static final System.Logger LOGGER = System.getLogger("io.walrus.client");
+    static final System.Logger LOGGER = ClientLog.LOGGER;
 
     /** A rollover or a reconnect is over after fewer failures than this. */
     private static final int STALL_RETRIES = 15;

@@ -1,13 +1,9 @@
 package io.walrus.client;
 
-import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonObject;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
-import io.walrus.text.JsonText;
-import org.jspecify.annotations.Nullable;
 
-/** Interprets the replies of servers that may belong to another release. */
+/** Turns the refusals of servers into exceptions. */
 final class Replies {
 
     private Replies() {}
@@ -25,20 +21,5 @@ final class Replies {
         return reply instanceof Reply.Err err && UnsupportedVerb.CODES.contains(err.code())
                 ? reply
                 : accepted(command, reply);
-    }
-
-    static JsonObject jsonOrEmpty(@Nullable Reply reply) {
-        try {
-            return reply instanceof Reply.Json json
-                    ? JsonText.parseObject(json.text())
-                    : new JsonObject();
-        } catch (DecodeException unreadable) {
-            return new JsonObject();
-        }
-    }
-
-    /** Returns 0 unless the key has a positive number. */
-    static long number(JsonObject json, String key) {
-        return json.getValue(key) instanceof Number number ? Math.max(0, number.longValue()) : 0;
     }
 }

@@ -5,6 +5,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
@@ -199,7 +200,7 @@ public final class RetryPolicy {
             return false;
         }
         return WalrusClientException.mayRetry(failure)
-                || ClientLogin.isInterruption(failure)
+                || WalrusClientException.isInterruptedLogin(failure)
                 || isUnknownSegment(failure)
                 || (scope != Scope.CURSOR && WalrusClientException.mayHaveHappened(failure));
     }

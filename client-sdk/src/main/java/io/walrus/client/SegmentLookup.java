@@ -1,11 +1,13 @@
 package io.walrus.client;
 
-import static io.walrus.client.Replies.jsonOrEmpty;
-import static io.walrus.client.Replies.number;
+import static io.walrus.client.common.ReplyContents.jsonOrEmpty;
+import static io.walrus.client.common.ReplyContents.number;
 
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.common.Leaders;
+import io.walrus.client.common.NodeConnection;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -28,13 +30,13 @@ final class SegmentLookup {
      */
     record Found(long topicId, int segment, NodeConnection connection, int partitions) {}
 
-    private final LeaderConnections leaders;
+    private final Leaders leaders;
     private final Incarnations incarnations;
 
     /** Merged segments make STATE long, and show that every node knows LEADER. */
     private boolean hasLongHistory;
 
-    SegmentLookup(LeaderConnections leaders, Incarnations incarnations) {
+    SegmentLookup(Leaders leaders, Incarnations incarnations) {
 
         this.leaders = leaders;
         this.incarnations = incarnations;

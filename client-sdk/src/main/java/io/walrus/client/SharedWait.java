@@ -4,6 +4,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.Reply;
 import io.walrus.text.JsonText;
 import java.util.ArrayList;

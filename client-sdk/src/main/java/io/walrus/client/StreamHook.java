@@ -3,6 +3,7 @@ package io.walrus.client;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.walrus.client.common.Contexts;
 import io.walrus.internal.RunningStreams;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.walrus.client.common.Contexts;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Objects;

@@ -3,6 +3,7 @@ package io.walrus.client;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.TopicRecord;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

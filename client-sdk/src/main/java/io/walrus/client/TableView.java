@@ -7,6 +7,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.report.TopicState;

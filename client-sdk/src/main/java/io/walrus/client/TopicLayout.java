@@ -1,6 +1,7 @@
 package io.walrus.client;
 
 import io.vertx.core.Future;
+import io.walrus.client.common.Contexts;
 import io.walrus.internal.PartitionGrowth;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;

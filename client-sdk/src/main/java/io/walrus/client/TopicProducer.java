@@ -4,6 +4,8 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.client.common.Leaders;
+import io.walrus.client.common.NodeConnection;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -54,7 +56,7 @@ final class TopicProducer {
     private final String topic;
     private final IdempotentAppends owner;
     private final NodeConnection any;
-    private final LeaderConnections leaders;
+    private final Leaders leaders;
     private final SegmentLookup lookup;
     private final Queue<PendingAppend> inbox = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean isTurnScheduled = new AtomicBoolean();
@@ -90,12 +92,11 @@ final class TopicProducer {
     private boolean isNumberingSupported = true;
     private int failedRounds;
 
-    TopicProducer(
-            String topic, IdempotentAppends owner, NodeConnection any, LeaderConnections leaders) {
+    TopicProducer(String topic, IdempotentAppends owner, Leaders leaders) {
         this.topic = topic;
         this.partitionName = topic;
         this.owner = owner;
-        this.any = any;
+        this.any = leaders.any();
         this.leaders = leaders;
         this.lookup = new SegmentLookup(leaders, new Incarnations(owner::nowNanos));
         this.timeouts = new AppendTimeouts(owner, appends, this::giveUp, this::advance);
@@ -390,7 +391,7 @@ final class TopicProducer {
     private boolean isThrottled() {
         PendingAppend oldest = appends.firstDue();
         return oldest != null
-                && owner.nowNanos() - oldest.calledNanos >= ThrottleProbe.INTERVAL_NANOS
+                && owner.nowNanos() - oldest.calledNanos >= NodeConnection.LATE_NANOS
                 && connection.checkThrottled();
     }
 

@@ -8,6 +8,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.streams.Pipe;
 import io.vertx.core.streams.ReadStream;
 import io.vertx.core.streams.WriteStream;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TopicName;
 import java.util.ArrayList;

@@ -5,6 +5,7 @@ import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.streams.ReadStream;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.List;

@@ -7,6 +7,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.streams.WriteStream;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.TopicRecord;
 import java.util.List;

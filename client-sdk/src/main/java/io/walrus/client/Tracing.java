@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.core.spi.tracing.VertxTracer;
 import io.vertx.core.tracing.TracingPolicy;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.TopicRecord.Header;
 import java.lang.System.Logger.Level;

@@ -3,6 +3,8 @@ package io.walrus.client;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.client.common.AdmissionGate;
+import io.walrus.client.common.Contexts;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;

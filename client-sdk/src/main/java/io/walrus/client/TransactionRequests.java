@@ -2,6 +2,8 @@ package io.walrus.client;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.walrus.client.common.AdmissionGate;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;

@@ -5,6 +5,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionalProducer;

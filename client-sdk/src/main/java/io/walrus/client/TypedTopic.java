@@ -4,6 +4,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.TopicName;

@@ -7,6 +7,9 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.SocketAddress;
+import io.walrus.client.common.Contexts;
+import io.walrus.client.common.ServerAddress;
+import io.walrus.client.connection.Connections;
 import io.walrus.internal.InProcessLink;
 import io.walrus.internal.RunningStreams;
 import io.walrus.protocol.Command;
@@ -113,27 +116,34 @@ final class VerbClient implements WalrusClient {
 
     static VerbClient create(Vertx vertx, WalrusClientOptions options) {
         Context eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
-        var appendClock = new TimeoutClock(System::nanoTime);
-        var transport = ConnectionRouter.create(eventLoop, options).alsoStopping(appendClock);
-        SocketAddress server = options.socketAddresses().get(0);
-        if (!options.isStoredOnce()) {
-            return new VerbClient(
-                    vertx, transport, transport.client(), null, options, server, null);
-        }
-        var leaders =
-                new LeaderConnections(
-                        transport,
-                        transport::toLeader,
-                        transport.members(),
-                        System::nanoTime,
-                        (millis, work) ->
-                                vertx.setTimer(
-                                        millis,
-                                        timer -> eventLoop.runOnContext(turn -> work.run())));
+        ClientMetrics metrics = options.getMetrics();
+        var connections =
+                new Connections(
+                        eventLoop,
+                        options,
+                        options.credentials(),
+                        (command, isLongPoll, reply) ->
+                                Measurements.request(metrics, command, isLongPoll, reply));
+        var verticleEnd = UndeployHook.ofClient(eventLoop, connections, connections::closeNow);
+        connections.allEnded().onComplete(ended -> verticleEnd.cancel());
+        IdempotentAppends appends =
+                options.isStoredOnce() ? appendsOver(connections, eventLoop, options) : null;
+        SocketAddress server = ServerAddress.parse(options.getAddresses().get(0));
+        return new VerbClient(
+                vertx, connections.transport(), connections, appends, options, server, null);
+    }
+
+    private static IdempotentAppends appendsOver(
+            Connections connections, Context eventLoop, WalrusClientOptions options) {
         var appends =
-                new IdempotentAppends(vertx, eventLoop, transport, leaders, options, appendClock);
-        transport.ended().onComplete(ended -> appends.abandon());
-        return new VerbClient(vertx, transport, transport.client(), appends, options, server, null);
+                new IdempotentAppends(
+                        eventLoop.owner(),
+                        eventLoop,
+                        connections.connectToLeaders(),
+                        options,
+                        connections.appendClock());
+        connections.transportEnded().onComplete(ended -> appends.abandon());
+        return appends;
     }
 
     static VerbClient over(Vertx vertx, CommandTransport given, WalrusClientOptions options) {

@@ -1,5 +1,7 @@
 package io.walrus.client;
 
+import io.walrus.client.common.AdmissionGate;
+import io.walrus.internal.wire.ErrorToken;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -133,13 +135,12 @@ public class WalrusClientException extends RuntimeException {
     }
 
     static WalrusClientException closed() {
-        return notSent(Kind.CLOSED, "the client is closed", null);
+        return notSent(Kind.CLOSED, AdmissionGate.WHY_CLOSED, null);
     }
 
     static WalrusClientException tooLarge(long bytes, WalrusClientOptions options) {
-        String why =
-                "a request must be at most %s bytes (frameBytesMax), got %s; send smaller entries";
-        return notSent(Kind.INVALID, why.formatted(options.getFrameBytesMax(), bytes), null);
+        return notSent(
+                Kind.INVALID, AdmissionGate.whyTooLarge(bytes, options.getFrameBytesMax()), null);
     }
 
     /** An append that was sent until its time was up, and may be stored. */
@@ -315,6 +316,11 @@ public class WalrusClientException extends RuntimeException {
         return failure instanceof WalrusClientException known && known.errorCode == code
                 ? known.protocolMessage().substring(known.protocolMessage().indexOf(' ') + 1)
                 : "";
+    }
+
+    /** Returns whether a failure is a refused login that is still considered transient. */
+    static boolean isInterruptedLogin(Throwable failure) {
+        return ErrorToken.LOGIN_INTERRUPTED.isIn(refusalText(failure, ErrorCode.UNAUTHORIZED));
     }
 
     static boolean isUnreachable(@Nullable Throwable failure) {

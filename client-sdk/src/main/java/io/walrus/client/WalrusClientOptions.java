@@ -3,10 +3,11 @@ package io.walrus.client;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetClientOptions;
-import io.vertx.core.net.SocketAddress;
 import io.vertx.core.tracing.TracingPolicy;
+import io.walrus.client.common.Credentials;
+import io.walrus.client.common.ServerAddress;
+import io.walrus.client.common.SuppliedTokens;
 import io.walrus.internal.PasswordToken;
-import io.walrus.internal.TokenReload;
 import io.walrus.protocol.FrameParser;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,10 +30,10 @@ import org.jspecify.annotations.Nullable;
 public final class WalrusClientOptions {
 
     /** The port that is used if an address does not include one. */
-    public static final int DEFAULT_PORT = 8080;
+    public static final int DEFAULT_PORT = ServerAddress.DEFAULT_PORT;
 
     /** The address that is used if none is set. */
-    public static final String DEFAULT_ADDRESS = "127.0.0.1:" + DEFAULT_PORT;
+    public static final String DEFAULT_ADDRESS = ServerAddress.DEFAULT_ADDRESS;
 
     private List<String> addresses = List.of(DEFAULT_ADDRESS);
     private int connectTimeoutMillis = 3_000;
@@ -321,11 +322,6 @@ public final class WalrusClientOptions {
         return this;
     }
 
-    /** Returns whether the token comes from {@link #setLogin}, so that no node may ignore it. */
-    boolean hasLogin() {
-        return hasLogin;
-    }
-
     /** Returns the token supplier, or null if there is none, which is the default. */
     public @Nullable Supplier<Future<String>> getTokenSupplier() {
         return suppliedTokens == null ? null : suppliedTokens.supplier();
@@ -349,20 +345,15 @@ public final class WalrusClientOptions {
                 new SuppliedTokens(
                         Objects.requireNonNull(tokenSupplier, "tokenSupplier"),
                         System::currentTimeMillis);
-        if (renewsTokens()) {
+        if (credentials().areRenewed()) {
             this.token = "";
             this.hasLogin = false;
         }
         return this;
     }
 
-    /** Returns whether all tokens come from the supplier, and are renewed on open connections. */
-    boolean renewsTokens() {
-        return suppliedTokens != null && !(suppliedTokens.supplier() instanceof TokenReload);
-    }
-
-    @Nullable SuppliedTokens suppliedTokens() {
-        return suppliedTokens;
+    Credentials credentials() {
+        return new Credentials(hasLogin, suppliedTokens);
     }
 
     /**
@@ -461,9 +452,5 @@ public final class WalrusClientOptions {
     public WalrusClientOptions setServerCheck(@Nullable ServerCheck serverCheck) {
         this.serverCheck = serverCheck;
         return this;
-    }
-
-    List<SocketAddress> socketAddresses() {
-        return addresses.stream().map(ServerAddress::parse).toList();
     }
 }

@@ -8,6 +8,9 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.PemTrustOptions;
 import io.vertx.core.net.SocketAddress;
+import io.walrus.client.common.AdmissionGate;
+import io.walrus.client.common.ReconnectBackoff;
+import io.walrus.client.common.ServerAddress;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -126,11 +129,7 @@ class WalrusClientOptionsTest {
     @Test
     void pauseGrowsWithFailuresAndStaysInItsBounds() {
         ReconnectBackoff pause =
-                new ReconnectBackoff(
-                        new WalrusClientOptions()
-                                .setReconnectPauseMillisMin(50)
-                                .setReconnectPauseMillisMax(2_000),
-                        RandomGenerator.of("L64X128MixRandom"));
+                new ReconnectBackoff(50, 2_000, RandomGenerator.of("L64X128MixRandom"));
         for (int failed = 0; failed < 100; failed++) {
             long ceiling = Math.min(2_000, 50L << Math.min(failed, 20));
             assertThat(pause.millis(failed)).isBetween(50L, ceiling);

@@ -52,7 +52,10 @@ final class ModuleMap {
             protocol                : internal.wire
             report                  : internal protocol
             internal.backup         : internal protocol report
-            client                  : internal internal.wire protocol report
+            client.common           : internal protocol
+            client                  : client.common internal internal.wire protocol report
+            client.connection       : client client.common internal internal.wire protocol report
+            client.VerbClient       : client.common client.connection internal internal.wire protocol report
             client.bus              : client internal protocol report
             client.micrometer       : client protocol report
             cli                     :

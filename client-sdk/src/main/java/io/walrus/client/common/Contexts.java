@@ -1,0 +1,191 @@
+package io.walrus.client.common;
+
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.ThreadingModel;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.CloseFuture;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.spi.tracing.VertxTracer;
+import java.lang.System.Logger.Level;
+import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Operations on contexts that Vert.x's own clients use, but that its public API lacks. */
+public final class Contexts {
+
+    private Contexts() {}
+
+    /**
+     * Returns the event loop of a context, for work that must continue while the context's own
+     * thread is blocked. It belongs to the same verticle and has no context-local data.
+     */
+    public static Context eventLoopOf(Context context) {
+        ContextInternal root = ((ContextInternal) context).unwrap();
+        return root.isEventLoopContext()
+                ? root
+                : root.toBuilder().withThreadingModel(ThreadingModel.EVENT_LOOP).build();
+    }
+
+    /**
+     * Returns a context on the same event loop whose resources Vert.x does not close automatically.
+     */
+    public static Context detached(Context context) {
+        return ((ContextInternal) context).toBuilder().withCloseFuture(new CloseFuture()).build();
+    }
+
+    /** Returns a context that runs on the same thread, with empty context-local data of its own. */
+    public static Context duplicate(Context context) {
+        return ((ContextInternal) context).unwrap().duplicate();
+    }
+
+    /** Returns the tracer of the context's Vert.x instance, or null if it has none. */
+    @SuppressWarnings("unchecked")
+    public static @Nullable VertxTracer<Object, Object> tracerOf(Context context) {
+        VertxTracer<Object, Object> tracer = ((ContextInternal) context).tracer();
+        return VertxTracer.NOOP.equals(tracer) ? null : tracer;
+    }
+
+    /**
+     * Whether the caller runs on the context's own thread. Comparing with {@link
+     * Vertx#currentContext} is not enough, because that also matches inside {@code
+     * executeBlocking}.
+     */
+    public static boolean isCurrent(Context context) {
+        return ((ContextInternal) context).isRunningOnContext();
+    }
+
+    /** Runs a task on a context: immediately if the caller is on it, and otherwise later. */
+    public static void run(Context context, Runnable task) {
+        if (isCurrent(context)) {
+            task.run();
+        } else {
+            post(context, task);
+        }
+    }
+
+    /**
+     * Queues a task on a context. If the context's threads are gone, as after undeploying a
+     * verticle with its own worker pool, the task runs on the calling thread so that it can still
+     * clean up.
+     */
+    public static void post(Context context, Runnable task) {
+        try {
+            context.runOnContext(turn -> task.run());
+        } catch (RejectedExecutionException shutDown) {
+            runWithoutContext(task);
+        }
+    }
+
+    /** Runs a task on this thread with the given context as the current one. */
+    public static void dispatch(Context context, Runnable task) {
+        ((ContextInternal) context).dispatch(task);
+    }
+
+    /**
+     * Makes a call on this thread as if from the given context, which then receives the replies to
+     * its requests and owns the resources it creates.
+     */
+    public static <T> T callFrom(Context context, Supplier<T> call) {
+        var internal = (ContextInternal) context;
+        ContextInternal previous = internal.beginDispatch();
+        try {
+            return call.get();
+        } finally {
+            internal.endDispatch(previous);
+        }
+    }
+
+    /**
+     * Returns the context for a stream or worker that the caller creates. The caller may belong to
+     * another Vert.x instance than the client, such as that of an embedded node.
+     */
+    public static Context ofCaller(Vertx vertx) {
+        return Objects.requireNonNullElseGet(Vertx.currentContext(), vertx::getOrCreateContext);
+    }
+
+    /**
+     * Like {@link #onCaller}, but only for a caller on an event loop. A worker verticle may block
+     * on a close in its {@code stop} method, and a future on its own context would never complete.
+     */
+    public static Future<Void> closingOnCaller(Future<Void> closing) {
+        Context caller = Vertx.currentContext();
+        return caller != null && caller.isEventLoopContext() ? on(caller, closing) : closing;
+    }
+
+    /** Returns the caller's context, or the given one if the caller has none. */
+    public static Context currentOr(Context fallback) {
+        return Objects.requireNonNullElse(Vertx.currentContext(), fallback);
+    }
+
+    /** Returns a future with the same result that completes on the caller's context, if any. */
+    public static <T> Future<T> onCaller(Future<T> future) {
+        return on(Vertx.currentContext(), future);
+    }
+
+    /** Returns a future with the same result that completes on the context, if there is one. */
+    public static <T> Future<T> on(@Nullable Context context, Future<T> future) {
+        if (context == null) {
+            return future;
+        }
+        Promise<T> promise = promise(context);
+        // Queued, so that listeners never run inside an embedded node that shares the event loop.
+        future.onComplete(result -> run(context, () -> promise.handle(result)));
+        return promise.future();
+    }
+
+    /**
+     * Returns a promise whose listeners run on the context. An exception that a listener throws
+     * goes to the context's exception handler, whereas {@link Promise#promise()} discards it.
+     */
+    public static <T> Promise<T> promise(Context context) {
+        return ((ContextInternal) context).promise();
+    }
+
+    /**
+     * Runs a task on a context after a delay, and returns the timer's id. Unlike {@link
+     * Vertx#setTimer}, the timer outlives the verticle, so that cleanup can use it.
+     */
+    public static long after(Context context, long millis, Runnable task) {
+        return ((ContextInternal) context).setTimer(Math.max(1, millis), id -> task.run());
+    }
+
+    /** Returns a future that succeeds on the context after a delay. */
+    public static Future<Void> delay(Context context, long millis) {
+        Promise<Void> elapsed = Promise.promise();
+        after(context, millis, elapsed::complete);
+        return elapsed.future();
+    }
+
+    /** Succeeds with true when a future completes, or with false once the time is up. */
+    public static Future<Boolean> within(Context context, long millis, Future<?> awaited) {
+        if (awaited.isComplete()) {
+            return Future.succeededFuture(true);
+        }
+        Promise<Boolean> first = Promise.promise();
+        long timer = after(context, millis, () -> first.tryComplete(false));
+        awaited.onComplete(
+                done -> {
+                    context.owner().cancelTimer(timer);
+                    first.tryComplete(true);
+                });
+        return first.future();
+    }
+
+    /** Passes a failure to the exception handler of the context or of Vert.x, or else logs it. */
+    public static void report(Context context, Throwable failure) {
+        ((ContextInternal) context).reportException(failure);
+    }
+
+    /** Listeners on a context without threads cannot run, which must not affect other callers. */
+    private static void runWithoutContext(Runnable task) {
+        try {
+            task.run();
+        } catch (RejectedExecutionException shutDown) {
+            ClientLog.LOGGER.log(Level.DEBUG, "Dropped a reply because its context is shut down");
+        }
+    }
+}
