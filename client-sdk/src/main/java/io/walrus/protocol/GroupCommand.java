@@ -325,6 +325,33 @@ public sealed interface GroupCommand extends Command.OnGroup {
     }
 
     /**
+     * Gives back entries like {@link GiveBack}, whose handlers a shutdown has interrupted. The
+     * first {@value #TIMES_MAX} such deliveries of an entry do not count towards the delivery
+     * limit. Later ones do, because the entry may be what causes the shutdowns.
+     */
+    record Excuse(String topic, String group, int delayMillis, List<Receipt> receipts)
+            implements OfReceipts {
+
+        /** The number of times that a group excuses one entry. */
+        public static final int TIMES_MAX = 3;
+
+        public Excuse {
+            receipts = new GiveBack(topic, group, delayMillis, receipts).receipts();
+        }
+    }
+
+    /**
+     * Turns entries into dead letters with the reasons of their receipts, whatever their number of
+     * deliveries. It succeeds once the letters are stored. The reply lists the receipts of any
+     * entries that have been redelivered, or that a transaction has reserved.
+     */
+    record Reject(String topic, String group, List<Receipt> receipts) implements OfReceipts {
+        public Reject {
+            receipts = new Acknowledge(topic, group, receipts).receipts();
+        }
+    }
+
+    /**
      * Holds entries for {@code holdMillis} from now. The reply is the same as for {@link GiveBack}.
      */
     record Extend(String topic, String group, int holdMillis, List<Receipt> receipts)

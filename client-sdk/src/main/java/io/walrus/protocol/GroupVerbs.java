@@ -152,6 +152,33 @@ final class GroupVerbs {
                                     .number(back.delayMillis())
                                     .receipts(back.receipts()));
 
+    static final VerbRow<GroupCommand.Excuse> EXCUSE =
+            new VerbRow<>(
+                    GroupCommand.Excuse.class,
+                    Effect.REPEATABLE,
+                    Group.WORK,
+                    Access.READ,
+                    ReplyForm.OK_OR_LATE,
+                    "EXCUSE <topic> <group> <delayMillis> <count> <receipts>",
+                    in ->
+                            new GroupCommand.Excuse(
+                                    in.name(), in.name(), in.integer(), in.receipts()),
+                    (excuse, out) ->
+                            out.word(excuse.group())
+                                    .number(excuse.delayMillis())
+                                    .receipts(excuse.receipts()));
+
+    static final VerbRow<GroupCommand.Reject> REJECT =
+            new VerbRow<>(
+                    GroupCommand.Reject.class,
+                    Effect.REPEATABLE,
+                    Group.WORK,
+                    Access.READ,
+                    ReplyForm.OK_OR_LATE,
+                    "REJECT <topic> <group> <count> <receipts>",
+                    in -> new GroupCommand.Reject(in.name(), in.name(), in.receipts()),
+                    (reject, out) -> out.word(reject.group()).receipts(reject.receipts()));
+
     static final VerbRow<GroupCommand.Extend> EXTEND =
             new VerbRow<>(
                     GroupCommand.Extend.class,

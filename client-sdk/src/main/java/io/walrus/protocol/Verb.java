@@ -562,7 +562,9 @@ public enum Verb {
     TAKEZ(GroupVerbs.TAKEZ),
     TAKEANY(GroupVerbs.TAKEANY),
     SETTLE(OffsetVerbs.SETTLE),
-    HISTORY(RecordVerbs.HISTORY);
+    HISTORY(RecordVerbs.HISTORY),
+    EXCUSE(GroupVerbs.EXCUSE),
+    REJECT(GroupVerbs.REJECT);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

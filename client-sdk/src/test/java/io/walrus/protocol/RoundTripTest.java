@@ -398,6 +398,8 @@ class RoundTripTest {
                         .as(GroupCommand.Take::new),
                 Combinators.combine(name(), group, receipts).as(GroupCommand.Acknowledge::new),
                 Combinators.combine(name(), group, millis, receipts).as(GroupCommand.GiveBack::new),
+                Combinators.combine(name(), group, millis, receipts).as(GroupCommand.Excuse::new),
+                Combinators.combine(name(), group, receipts).as(GroupCommand.Reject::new),
                 Combinators.combine(name(), group, millis, receipts).as(GroupCommand.Extend::new),
                 Combinators.combine(name(), group, name(), millis)
                         .filter((topic, set, dead, n) -> !dead.equals(topic))

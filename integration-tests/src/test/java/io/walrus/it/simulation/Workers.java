@@ -16,7 +16,10 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
-/** The workers of one group. They finish entries, give them back, answer late, or drop them. */
+/**
+ * The workers of one group. They finish entries, give them back, reject them, answer late, or drop
+ * them.
+ */
 final class Workers {
 
     private static final String GROUP = "workers";
@@ -65,13 +68,7 @@ final class Workers {
                     if (choice <= 2) {
                         return choice == 1
                                 ? Future.succeededFuture()
-                                : send(
-                                        taken,
-                                        new GroupCommand.GiveBack(
-                                                topic,
-                                                GROUP,
-                                                time.between(0, 200),
-                                                taken.receipts()));
+                                : send(taken, failure(taken.receipts()));
                     }
                     if (choice == 3) {
                         // The worker moves on, and its ACK arrives much later.
@@ -81,6 +78,17 @@ final class Workers {
                     }
                     return clients.sleep(time.between(0, 30)).compose(done -> acknowledge(taken));
                 });
+    }
+
+    /** The delay also selects the verb, so that a seed draws no additional numbers. */
+    private GroupCommand failure(List<Receipt> receipts) {
+        int delayMillis = time.between(0, 200);
+        if (deliveriesMax > 0 && delayMillis % 6 == 0) {
+            return new GroupCommand.Reject(topic, GROUP, receipts);
+        }
+        return delayMillis % 2 == 0
+                ? new GroupCommand.GiveBack(topic, GROUP, delayMillis, receipts)
+                : new GroupCommand.Excuse(topic, GROUP, delayMillis, receipts);
     }
 
     private record Taken(long topicId, long groupId, List<Receipt> receipts, List<String> values) {}

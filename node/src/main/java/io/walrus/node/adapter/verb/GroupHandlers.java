@@ -68,6 +68,8 @@ public final class GroupHandlers implements VerbTable.Feature {
         verbs.routed(GroupCommand.Acknowledge.class, this::settle);
         verbs.routed(GroupCommand.AcknowledgeInTransaction.class, this::settle);
         verbs.routed(GroupCommand.GiveBack.class, this::settle);
+        verbs.routed(GroupCommand.Excuse.class, this::settle);
+        verbs.routed(GroupCommand.Reject.class, this::settle);
         verbs.routed(GroupCommand.Extend.class, this::ask);
         verbs.routed(GroupCommand.Move.class, this::move);
         verbs.routed(GroupCommand.OfSettings.class, this::set);

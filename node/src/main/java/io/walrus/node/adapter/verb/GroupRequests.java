@@ -51,6 +51,13 @@ public final class GroupRequests {
             return group.giveBack(back.receipts(), back.delayMillis())
                     .thenApply(PeerCalls.LATE::encode);
         }
+        if (command instanceof GroupCommand.Excuse excuse) {
+            return group.excuse(excuse.receipts(), excuse.delayMillis())
+                    .thenApply(PeerCalls.LATE::encode);
+        }
+        if (command instanceof GroupCommand.Reject reject) {
+            return group.reject(reject.receipts()).thenApply(PeerCalls.LATE::encode);
+        }
         if (command instanceof GroupCommand.Extend extend) {
             return group.extend(extend.receipts(), extend.holdMillis())
                     .thenApply(PeerCalls.LATE::encode);

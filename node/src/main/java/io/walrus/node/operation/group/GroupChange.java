@@ -6,8 +6,9 @@ import java.util.Arrays;
  * One change of a group's state, as it is stored.
  *
  * @param dueMillis when the entries come again, or if they are gone, those that waited for them; by
- *     the coordinator's {@link GroupClock}, and 0 where that has no meaning. {@code SKIP} and
- *     {@code EXEMPT} have a count here, and {@code RESERVE} the number of its transaction
+ *     the coordinator's {@link GroupClock}, and 0 where that has no meaning. {@code SKIP}, {@code
+ *     EXEMPT} and {@code EXCUSE} have a count here, and {@code RESERVE} the number of its
+ *     transaction
  * @param places packed as {@link PackedPlace} does
  * @param keys of new entries, as {@link EntryKey} has them; empty if none has one
  * @param notBeforeMillis for each entry of a {@code TAKE}, the time until which it is delayed
@@ -84,7 +85,9 @@ record GroupChange(Kind kind, long dueMillis, long[] places, int[] keys, long[] 
         /** No longer reserved, and done. */
         COMMIT,
         /** No longer reserved, so their holds or delays continue. */
-        RELEASE
+        RELEASE,
+        /** They have used this many more of their excuses. Needs feature level 13. */
+        EXCUSE
     }
 
     @Override

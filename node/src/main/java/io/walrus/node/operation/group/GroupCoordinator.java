@@ -2,6 +2,7 @@ package io.walrus.node.operation.group;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.coordinator.Coordinator;
 import io.walrus.node.operation.group.GroupChange.Kind;
@@ -21,7 +22,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -219,9 +223,26 @@ public final class GroupCoordinator implements Coordinator {
 
     /** Likewise. What was delivered often enough becomes a dead letter at once. */
     public CompletionStage<List<Receipt>> giveBack(List<Receipt> receipts, int delayMillis) {
-        if (Rejections.isRejection(receipts)) {
-            return rejections.reject(receipts);
-        }
+        return Rejections.isRejection(receipts)
+                ? reject(receipts)
+                : giveBack(receipts, delayMillis, state -> unhandled(state, receipts));
+    }
+
+    /** Like {@link #giveBack}, but the delivery does not count if the entry has an excuse left. */
+    public CompletionStage<List<Receipt>> excuse(List<Receipt> receipts, int delayMillis) {
+        return giveBack(receipts, delayMillis, state -> useExcuses(state, receipts));
+    }
+
+    /** See {@link Rejections#reject}. */
+    public CompletionStage<List<Receipt>> reject(List<Receipt> receipts) {
+        return rejections.reject(receipts);
+    }
+
+    /**
+     * @param exempt selects the places whose current delivery does not count
+     */
+    private CompletionStage<List<Receipt>> giveBack(
+            List<Receipt> receipts, int delayMillis, Function<GroupState, long[]> exempt) {
         long due = clock.millis() + delayMillis;
         var late = new ArrayList<Receipt>();
         var exhausted = new HashMap<Long, String>();
@@ -231,7 +252,7 @@ public final class GroupCoordinator implements Coordinator {
                         state -> {
                             claim[0] = state.newClaim();
                             long[] given = held(state, notReturned(state, receipts), late);
-                            store.change(Kind.EXEMPT, 1, unhandled(state, receipts));
+                            store.change(Kind.EXEMPT, 1, exempt.apply(state));
                             long[] suspected = state.suspects().among(given, receipts);
                             CompletionStage<Void> change = store.change(Kind.GIVE_BACK, due, given);
                             store.change(Kind.EXEMPT, GroupChange.SUSPECTED, suspected);
@@ -254,12 +275,33 @@ public final class GroupCoordinator implements Coordinator {
     }
 
     private static long[] unhandled(GroupState state, List<Receipt> receipts) {
-        return receipts.stream()
-                .filter(receipt -> receipt.why().equals(GroupCommand.GiveBack.UNHANDLED))
-                .filter(receipt -> state.isHeld(placeOf(receipt), receipt.deliveries()))
-                .mapToLong(GroupCoordinator::placeOf)
-                .distinct()
+        return heldPlaces(
+                        state,
+                        receipts.stream()
+                                .filter(
+                                        receipt ->
+                                                receipt.why()
+                                                        .equals(GroupCommand.GiveBack.UNHANDLED)))
                 .toArray();
+    }
+
+    /** An excuse is stored before its exemption, so that a crash cannot make it free. */
+    private long[] useExcuses(GroupState state, List<Receipt> receipts) {
+        boolean areStored = view.get().featureLevel() >= FeatureLevel.INTEGRITY;
+        long[] places =
+                heldPlaces(state, receipts.stream())
+                        .filter(place -> state.mayExcuse(place, areStored))
+                        .toArray();
+        if (areStored) {
+            store.change(Kind.EXCUSE, 1, places);
+        }
+        return places;
+    }
+
+    private static LongStream heldPlaces(GroupState state, Stream<Receipt> receipts) {
+        return receipts.filter(receipt -> state.isHeld(placeOf(receipt), receipt.deliveries()))
+                .mapToLong(GroupCoordinator::placeOf)
+                .distinct();
     }
 
     /** Without what the same delivery has given back already: this is a repeat. */

@@ -55,6 +55,8 @@ import java.util.List;
  *       the entry stays pending and is never due.
  *   <li>11, committed: The reserved entry is done.
  *   <li>12, released: The reserved entry is due when it would have been without the reservation.
+ *   <li>13, excused: The time field holds the number of deliveries that a shutdown has interrupted.
+ *       A change of kind 8 keeps them from counting.
  * </ul>
  *
  * <p>A pending entry that was removed or lost is recorded as acknowledged, followed by a type 7
@@ -199,6 +201,8 @@ final class GroupRecords {
         if (state.missed() > 0) {
             records.add(of(GroupChange.Kind.SKIP, state.missed(), state.next()));
         }
+        state.excused()
+                .forEach((place, count) -> records.add(of(GroupChange.Kind.EXCUSE, count, place)));
         state.exempt()
                 .forEach((place, count) -> records.add(of(GroupChange.Kind.EXEMPT, count, place)));
         addAll(records, GroupChange.Kind.EXEMPT, GroupChange.SUSPECTED, state.suspects().marked());

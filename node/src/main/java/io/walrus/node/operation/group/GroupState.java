@@ -31,7 +31,7 @@ final class GroupState {
      */
     static final int BLOCKED_MAX = 1_000_000;
 
-    /** Limits the entries with exempt deliveries, which take about 70 bytes more. */
+    /** Limits the entries with exempt deliveries, and those with excuses. Each takes 70 bytes. */
     private static final int EXEMPT_MAX = 100_000;
 
     /** Later than any time, so that a claim can stand in its place. */
@@ -46,6 +46,7 @@ final class GroupState {
     private final RedrivenLetters letters = new RedrivenLetters();
     private final BuriedEntries buriedEntries = new BuriedEntries();
     private final Map<Long, Integer> exempt = new HashMap<>();
+    private final Map<Long, Integer> excused = new HashMap<>();
     private GroupSettings settings;
     private long next;
     private long buried;
@@ -156,6 +157,7 @@ final class GroupState {
                 // An entry may have two letters.
                 revived = Math.min(buried, revived + (pending.contains(place) ? 0 : 1));
                 exempt.remove(place);
+                excused.remove(place);
                 suspects.forget(place);
                 buriedEntries.revive(place);
                 pending.put(place, key, dueMillis, 0, false);
@@ -173,6 +175,7 @@ final class GroupState {
                     exempt.merge(place, (int) dueMillis, Integer::sum);
                 }
             }
+            case EXCUSE -> excused.merge(place, (int) dueMillis, Integer::sum);
         }
     }
 
@@ -213,6 +216,7 @@ final class GroupState {
     private boolean remove(long place, long nextMillis) {
         letters.remove(place);
         exempt.remove(place);
+        excused.remove(place);
         suspects.forget(place);
         return pending.remove(place, nextMillis);
     }
@@ -270,11 +274,27 @@ final class GroupState {
     }
 
     /**
-     * How many deliveries of a pending entry reached no handler. The count of deliveries includes
-     * them, since it tells one worker's receipt from the next one's.
+     * How many deliveries of a pending entry reached no handler or were excused. The count of
+     * deliveries includes them, since it tells one worker's receipt from the next one's.
      */
     Map<Long, Integer> exempt() {
         return exempt;
+    }
+
+    /** How many of the {@link #exempt} deliveries of a pending entry a shutdown has interrupted. */
+    Map<Long, Integer> excused() {
+        return excused;
+    }
+
+    /**
+     * Whether one more interrupted delivery of an entry may be exempt.
+     *
+     * @param areExcusesStored if false, every exempt delivery is assumed to have been an excuse
+     */
+    boolean mayExcuse(long place, boolean areExcusesStored) {
+        Map<Long, Integer> used = areExcusesStored ? excused : exempt;
+        return used.size() < EXEMPT_MAX
+                && used.getOrDefault(place, 0) < GroupCommand.Excuse.TIMES_MAX;
     }
 
     RedrivenLetters letters() {

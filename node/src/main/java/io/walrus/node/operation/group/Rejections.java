@@ -1,5 +1,6 @@
 package io.walrus.node.operation.group;
 
+import io.walrus.internal.wire.ShareRejection;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.Receipt;
@@ -10,17 +11,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Turns the entries that a share consumer has rejected into dead letters, whatever their number of
- * deliveries.
+ * Turns the entries that a worker or a share consumer has rejected into dead letters, whatever
+ * their number of deliveries.
  *
  * <p>The group's state has no record for a rejection, so the request succeeds only when the letters
  * are written and the entries are finished. Any thread may call; nothing blocks.
  */
-public final class Rejections {
-    /**
-     * The reason that makes a GIVEBACK a rejection. Releases up to 0.4.0 redeliver such entries.
-     */
-    public static final String REASON = "(rejected by a share consumer)";
+final class Rejections {
+    private static final String DEFAULT_REASON = "its worker rejected it";
 
     /**
      * The reply delays the later ones to the same node, so a slow rejection is refused and
@@ -39,7 +37,7 @@ public final class Rejections {
     }
 
     static boolean isRejection(List<Receipt> receipts) {
-        return receipts.stream().allMatch(receipt -> receipt.why().equals(REASON));
+        return receipts.stream().allMatch(receipt -> receipt.why().equals(ShareRejection.REASON));
     }
 
     /**
@@ -68,7 +66,9 @@ public final class Rejections {
                         // written.
                         if (!isClaimed(state, place)) {
                             state.claim(place, claim);
-                            reasons.put(place, REASON);
+                            reasons.put(
+                                    place,
+                                    receipt.why().isEmpty() ? DEFAULT_REASON : receipt.why());
                         }
                     }
                 });

@@ -1,13 +1,13 @@
 package io.walrus.node.operation.routed;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.ShareRejection;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.group.GroupSettings;
-import io.walrus.node.operation.group.Rejections;
 import io.walrus.node.operation.group.TakeOptions;
 import io.walrus.node.operation.plane.PeerCalls;
 import io.walrus.node.operation.plane.WorkQueue;
@@ -202,7 +202,7 @@ public final class RoutedQueues implements WorkQueues {
 
     @Override
     public CompletionStage<List<Receipt>> reject(WorkQueue queue, List<Receipt> receipts) {
-        return giveBack(queue, receipts, Rejections.REASON, 0);
+        return giveBack(queue, receipts, ShareRejection.REASON, 0);
     }
 
     @Override

@@ -116,6 +116,8 @@ final class VerbRights {
                     ACK,
                     TXACK,
                     GIVEBACK,
+                    EXCUSE,
+                    REJECT,
                     EXTEND,
                     GROUPMOV,
                     REDRIVE ->

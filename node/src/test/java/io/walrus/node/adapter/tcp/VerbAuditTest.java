@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class VerbAuditTest {
     /** These create, consume or pause something, and destroy nothing. */
     private static final String HARMLESS =
-            "GET GETB GETM GETR REGISTER COMMIT ROLL TAKE TAKER TAKEANY ACK GIVEBACK EXTEND LOAD LOADX LOADP PAUSE PAUSEX SCRUB TXINIT TXCURSOR TXACK TXEND";
+            "GET GETB GETM GETR REGISTER COMMIT ROLL TAKE TAKER TAKEANY ACK GIVEBACK EXCUSE REJECT EXTEND LOAD LOADX LOADP PAUSE PAUSEX SCRUB TXINIT TXCURSOR TXACK TXEND";
 
     @Test
     void everyVerbThatChangesSomethingIsClassified() {

@@ -60,6 +60,8 @@ class PinnedWireTest {
                             "NO_GROUP",
                             "ACK t g " + FIRST_RECEIPT,
                             "GIVEBACK t g 0 " + FIRST_RECEIPT,
+                            "EXCUSE t g 0 " + FIRST_RECEIPT,
+                            "REJECT t g " + FIRST_RECEIPT,
                             "EXTEND t g 1 " + FIRST_RECEIPT,
                             "TAKE t g 1 99 1000 50",
                             "GROUPSET t g 1 0 0 dead",

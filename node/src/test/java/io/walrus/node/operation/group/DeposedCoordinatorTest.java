@@ -33,6 +33,8 @@ class DeposedCoordinatorTest {
                 OneGroup.takeCommand(1),
                 new GroupCommand.Acknowledge("t", "g", UNKNOWN_HERE),
                 new GroupCommand.GiveBack("t", "g", 0, UNKNOWN_HERE),
+                new GroupCommand.Excuse("t", "g", 0, UNKNOWN_HERE),
+                new GroupCommand.Reject("t", "g", UNKNOWN_HERE),
                 new GroupCommand.Extend("t", "g", 1, UNKNOWN_HERE),
                 new GroupCommand.State("t", "g"),
                 new GroupCommand.Redrive("t", "g"),

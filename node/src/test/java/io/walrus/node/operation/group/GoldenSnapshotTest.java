@@ -11,6 +11,7 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Pins the records of a group's state. A golden file has one record per line, in hex. */
@@ -110,6 +111,22 @@ final class GoldenSnapshotTest {
         assertThat(read.pending().contains(1)).isFalse();
         assertThat(read.pending().dueMillis(2)).isEqualTo(50);
         assertThat(read.reserved().placesOf(7, entry -> entry.isAcknowledged)).containsExactly(3);
+    }
+
+    @Test
+    void excusesAreWrittenAndReadAsInTheGoldenFile() throws IOException {
+        var state = new GroupState(new GroupSettings(1, "d"), 1, false);
+        state.apply(new GroupChange(Kind.TAKE, 50, new long[] {1, 2}));
+        state.apply(new GroupChange(Kind.EXCUSE, 2, new long[] {1}));
+        var records = new ArrayList<>(GroupRecords.snapshot(state));
+        records.add(GroupRecords.of(new GroupChange(Kind.EXCUSE, 1, new long[] {1, 2})));
+        assertThat(records)
+                .map(record -> HexFormat.of().formatHex(record.getBytes()))
+                .isEqualTo(golden("excuses-1.hex"));
+
+        var replay = new GroupReplay();
+        records.forEach(replay::add);
+        assertThat(replay.state().orElseThrow().excused()).isEqualTo(Map.of(1L, 3, 2L, 1));
     }
 
     private static List<String> golden(String name) throws IOException {
