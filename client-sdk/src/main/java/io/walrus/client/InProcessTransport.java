@@ -155,12 +155,9 @@ final class InProcessTransport implements CommandTransport {
                                 WalrusClientException.notSent(
                                         Kind.CLOSED, STOPPING.message(), null))
                         : node.send(command);
-        // Always queued, because a producer does not expect a reply while it is still sending.
-        Context caller = Contexts.currentOr(eventLoop);
-        Promise<Reply> answer = Contexts.promise(caller);
-        Measurements.request(metrics, command, false, reply)
-                .onComplete(done -> Contexts.post(caller, () -> answer.handle(done)));
-        return answer.future();
+        return Contexts.queued(
+                Contexts.currentOr(eventLoop),
+                Measurements.request(metrics, command, false, reply));
     }
 
     @Override

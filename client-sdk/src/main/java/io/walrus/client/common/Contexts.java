@@ -137,6 +137,13 @@ public final class Contexts {
         return promise.future();
     }
 
+    /** Like {@link #on}, but the result always arrives in a later turn of the context. */
+    public static <T> Future<T> queued(Context context, Future<T> future) {
+        Promise<T> promise = promise(context);
+        future.onComplete(result -> post(context, () -> promise.handle(result)));
+        return promise.future();
+    }
+
     /**
      * Returns a promise whose listeners run on the context. An exception that a listener throws
      * goes to the context's exception handler, whereas {@link Promise#promise()} discards it.

@@ -16,7 +16,8 @@ public interface NodeConnection {
 
     /**
      * Sends a command with half of the usual timeout, so that there is time to send it again on
-     * another connection.
+     * another connection. The future never completes before this method returns, even if the
+     * command is refused at once. A caller that retries therefore cannot keep the event loop.
      */
     Future<Reply> sendTry(Command command);
 

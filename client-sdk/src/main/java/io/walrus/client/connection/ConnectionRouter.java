@@ -197,7 +197,11 @@ final class ConnectionRouter
     @Override
     public Future<Reply> sendTry(Command command) {
         Future<Reply> reply = main.send(command, (options.getRequestTimeoutMillis() + 1) / 2);
-        return client.meter().measure(command, false, reply);
+        return client.meter()
+                .measure(
+                        command,
+                        false,
+                        reply.isComplete() ? Contexts.queued(shared.context(), reply) : reply);
     }
 
     /** Sends a command on the main connection, and reports it as a long poll. */
