@@ -84,6 +84,11 @@ final class IdempotentAppends {
      * stored next to each other, and the place is the first one's.
      */
     Future<Place> append(Command.OnTopic plain) {
+        return append(plain, nanoClock.getAsLong());
+    }
+
+    /** Likewise, for an append whose timeout began while it was waiting for its partition. */
+    Future<Place> append(Command.OnTopic plain, long calledNanos) {
         String topic = plain.topic();
         long bytes =
                 CommandWriter.bodyBytesMax(
@@ -94,7 +99,7 @@ final class IdempotentAppends {
             return Future.failedFuture(WalrusClientException.tooLarge(bytes, options));
         }
         long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(options.getRequestTimeoutMillis());
-        return offer(producers, pending(plain, bytes, timeoutNanos));
+        return offer(producers, pending(plain, bytes, calledNanos, timeoutNanos));
     }
 
     /**
@@ -113,14 +118,16 @@ final class IdempotentAppends {
                                 0,
                                 0,
                                 records.stream().map(RecordFormat::encode).toList());
-        PendingAppend append = pending(plain, plain.entryBytes(), RetryPolicy.REPEAT_NANOS);
+        PendingAppend append =
+                pending(plain, plain.entryBytes(), nanoClock.getAsLong(), RetryPolicy.REPEAT_NANOS);
         append.resume(id);
         return offer(resumingProducers, append);
     }
 
-    private PendingAppend pending(Command.OnTopic plain, long bytes, long timeoutNanos) {
+    private PendingAppend pending(
+            Command.OnTopic plain, long bytes, long calledNanos, long timeoutNanos) {
         return new PendingAppend(
-                plain, bytes, nanoClock.getAsLong(), timeoutNanos, Contexts.currentOr(eventLoop));
+                plain, bytes, calledNanos, timeoutNanos, Contexts.currentOr(eventLoop));
     }
 
     private Future<Place> offer(TopicProducers producers, PendingAppend append) {

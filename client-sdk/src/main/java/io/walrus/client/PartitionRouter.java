@@ -77,12 +77,15 @@ final class PartitionRouter {
 
     private final Context eventLoop;
     private final PartitionCounts counts;
+    private final long recountMillisMax;
     private final Map<String, Route> routes = new HashMap<>();
     private final Set<String> refreshing = ConcurrentHashMap.newKeySet();
     private final Promise<Void> drained = Promise.promise();
     private volatile boolean isClosing;
 
-    PartitionRouter(Context eventLoop, PartitionCounts counts) {
+    PartitionRouter(Context eventLoop, PartitionCounts counts, long timeoutMillis) {
+        // This leaves the appends time for one try, which takes up to half of their timeout.
+        this.recountMillisMax = timeoutMillis * 2 / 5;
         this.eventLoop = eventLoop;
         this.counts = counts;
     }
@@ -225,17 +228,19 @@ final class PartitionRouter {
         }
     }
 
-    /** If the lookup fails, an older count is better than failing the appends. */
+    /** If the lookup fails or is slow, an older count is better than failing the appends. */
     private void countAndSend(Route route) {
         PartitionCounts.Known last = counts.of(route.topic);
         Future<?> counted =
                 last != null && counts.ageMillis(last) < STALE_MILLIS
                         ? Future.succeededFuture()
                         : counts.lookUp(route.topic);
-        counted.onComplete(
+        Future<?> awaited =
+                last == null ? counted : Contexts.within(eventLoop, recountMillisMax, counted);
+        awaited.onComplete(
                 answer -> {
                     PartitionCounts.Known known = counts.of(route.topic);
-                    sendHeld(route, known, known == null ? answer.cause() : null);
+                    sendHeld(route, known, known == null ? counted.cause() : null);
                 });
     }
 

@@ -69,6 +69,9 @@ final class VerbClient implements WalrusClient {
     private final Tracing tracing;
     private final ClientMetrics metrics;
 
+    /** Null unless the client uses TCP. */
+    private final @Nullable Connections connections;
+
     /** Null where appends are sent as they are. */
     private final IdempotentAppends appends;
 
@@ -95,9 +98,10 @@ final class VerbClient implements WalrusClient {
         this.vertx = vertx;
         this.transport = transport;
         this.identity = identity;
+        this.connections = identity instanceof Connections tcp ? tcp : null;
         this.appends = appends;
         this.eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
-        this.router = new PartitionRouter(eventLoop, counts);
+        this.router = new PartitionRouter(eventLoop, counts, options.getRequestTimeoutMillis());
         this.keyReads = new KeyRequests(eventLoop, this::keyReadAttempts);
         this.decisions = new KeyTurns(eventLoop, "decisions");
         this.conditions =
@@ -196,8 +200,12 @@ final class VerbClient implements WalrusClient {
 
     private Future<Void> putUntraced(String topic, Buffer payload) {
         var put = new Command.Put(topic, payload);
+        long calledNanos = appendNanos();
         PartitionRouter.Append<Void> send =
-                known -> known == null ? putWhole(put) : putSplit(put, known);
+                known ->
+                        known == null
+                                ? putWhole(put, calledNanos)
+                                : putSplit(put, known, calledNanos);
         return inTurn(payload::length, () -> router.send(topic, payload.length(), false, send));
     }
 
@@ -223,13 +231,14 @@ final class VerbClient implements WalrusClient {
      * A node routes a PUT itself, but refuses a batch on the plain name of a partitioned topic. A
      * PUT could then overtake the batch, so it is sent as a batch too.
      */
-    private Future<Void> putWhole(Command.Put put) {
+    private Future<Void> putWhole(Command.Put put, long calledNanos) {
         return appends == null && router.mayReroute(put.topic())
-                ? append(new Command.AppendBatch(put.topic(), put.entries())).mapEmpty()
-                : put(put);
+                ? append(new Command.AppendBatch(put.topic(), put.entries()), calledNanos)
+                        .mapEmpty()
+                : put(put, calledNanos);
     }
 
-    private Future<Void> putSplit(Command.Put put, PartitionCounts.Known known) {
+    private Future<Void> putSplit(Command.Put put, PartitionCounts.Known known, long calledNanos) {
         Buffer key = KeyedEntry.keyOf(TopicRecord.of(put.payload()));
         int index =
                 key == null
@@ -237,12 +246,18 @@ final class VerbClient implements WalrusClient {
                         : Partitioner.ofKey(key, known.count());
         return watched(
                 put.topic(),
-                put(new Command.Put(new Partition(put.topic(), index).name(), put.payload())));
+                put(
+                        new Command.Put(new Partition(put.topic(), index).name(), put.payload()),
+                        calledNanos));
     }
 
-    private Future<Void> put(Command.Put put) {
+    private Future<Void> put(Command.Put put, long calledNanos) {
         return Measurements.append(
-                metrics, put, appends == null ? done(put) : produce(put).mapEmpty());
+                metrics,
+                put,
+                appends == null
+                        ? read(sendSince(put, calledNanos), put, VerbClient::ok)
+                        : produce(put, calledNanos).mapEmpty());
     }
 
     private <T> Future<T> watched(String topic, Future<T> append) {
@@ -361,7 +376,9 @@ final class VerbClient implements WalrusClient {
 
     /** Appends records that already have their trace headers, if they need any. */
     Future<List<RecordPlace>> appendUntraced(String topic, List<TopicRecord> records) {
-        var batch = new RecordBatch(TopicName.check(topic), records, this::append);
+        long calledNanos = appendNanos();
+        var batch =
+                new RecordBatch(TopicName.check(topic), records, part -> append(part, calledNanos));
         return inTurn(batch::bytes, () -> route(topic, batch));
     }
 
@@ -421,14 +438,31 @@ final class VerbClient implements WalrusClient {
     }
 
     private Future<Place> append(Command.OnTopic command) {
+        return append(command, appendNanos());
+    }
+
+    private Future<Place> append(Command.OnTopic command, long calledNanos) {
         return Measurements.append(
                 metrics,
                 command,
-                appends == null ? call(command, VerbClient::place) : produce(command));
+                appends == null
+                        ? read(sendSince(command, calledNanos), command, VerbClient::place)
+                        : produce(command, calledNanos));
     }
 
-    private Future<Place> produce(Command.OnTopic append) {
-        return inProcess == null ? appends.append(append) : inProcess.produce(append);
+    private Future<Place> produce(Command.OnTopic append, long calledNanos) {
+        return inProcess == null ? appends.append(append, calledNanos) : inProcess.produce(append);
+    }
+
+    /** Over TCP, an append's timeout includes the time that it takes to find its partition. */
+    private long appendNanos() {
+        return connections == null ? 0 : connections.appendClock().getAsLong();
+    }
+
+    private Future<Reply> sendSince(Command command, long calledNanos) {
+        return connections == null
+                ? transport.send(command)
+                : connections.send(command, calledNanos);
     }
 
     @Override
@@ -766,7 +800,11 @@ final class VerbClient implements WalrusClient {
     }
 
     private Future<Void> done(Command command) {
-        return call(command, reply -> reply instanceof Reply.Ok ? null : unexpected(reply));
+        return call(command, VerbClient::ok);
+    }
+
+    private static Void ok(Reply reply) {
+        return reply instanceof Reply.Ok ? null : unexpected(reply);
     }
 
     /**

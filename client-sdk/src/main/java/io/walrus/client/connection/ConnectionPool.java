@@ -40,14 +40,14 @@ final class ConnectionPool {
     }
 
     /** Sends a command on the connection that all callers with this key share. */
-    synchronized Future<Reply> sendShared(Object key, Command command) {
+    synchronized Future<Reply> sendShared(Object key, Command command, long patienceMillis) {
         if (closed != null) {
             return Future.failedFuture(Unsent.closed());
         }
         if (!shared.containsKey(key)) {
             shared.put(key, open());
         }
-        return shared.get(key).poll(command);
+        return shared.get(key).poll(command, patienceMillis);
     }
 
     synchronized void closeShared(Object key) {

@@ -22,7 +22,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +49,12 @@ final class ConnectionRouter
         boolean isDirect() {
             return this == APPENDS || this == READS;
         }
+    }
+
+    /** Sends requests that have no order among the others. */
+    interface Exchange {
+        /** The patience is what is left of the timeout, apart from the wait of a long poll. */
+        Future<Reply> with(ConnectionRouter node, long patienceMillis);
     }
 
     /** What all routers of a client have in common. */
@@ -191,7 +196,14 @@ final class ConnectionRouter
 
     @Override
     public Future<Reply> send(Command command) {
-        return client.meter().measure(command, false, main.call(command));
+        return send(command, options.getRequestTimeoutMillis());
+    }
+
+    /** Sends a call that has already used a part of its timeout. */
+    Future<Reply> send(Command command, long patienceMillis) {
+        return patienceMillis > 0
+                ? client.meter().measure(command, false, main.call(command, patienceMillis))
+                : Future.failedFuture(main.notSentInTime());
     }
 
     @Override
@@ -205,62 +217,68 @@ final class ConnectionRouter
     }
 
     /** Sends a command on the main connection, and reports it as a long poll. */
-    Future<Reply> poll(Command command) {
-        return client.meter().measure(command, true, main.send(command));
+    Future<Reply> poll(Command command, long patienceMillis) {
+        return client.meter().measure(command, true, main.send(command, patienceMillis));
     }
 
     /** Uses one connection for all callers, since a failover can bring thousands of them. */
     @Override
     public Future<Reply> resend(Command command) {
-        return apart(command, node -> node.longPolls.sendShared("resent", command));
+        return apart(
+                command, (node, millis) -> node.longPolls.sendShared("resent", command, millis));
     }
 
     @Override
     public Future<Reply> sendApart(Command.Wait command) {
-        return longPoll(command, connection -> connection.poll(command));
+        return longPoll(command);
     }
 
     @Override
     public Future<Reply> sendApart(GroupCommand.Take command) {
-        return longPoll(command, connection -> connection.poll(command));
+        return longPoll(command);
     }
 
     @Override
     public Future<Reply> sendApart(PinnedCommand command) {
-        return longPoll(command, connection -> connection.poll(command));
+        return longPoll(command);
     }
 
     @Override
     public Future<Reply> sendApart(Command.Wait wait, Command.Read read) {
-        return longPoll(wait, connection -> connection.pollAndRead(wait, read));
+        return longPoll(wait, (node, millis) -> node.pollAndRead(wait, read, millis));
     }
 
     @Override
     public Future<Reply> sendApart(PinnedCommand wait, PinnedCommand read) {
-        return longPoll(wait, connection -> connection.pollAndRead(wait, read));
+        return longPoll(wait, (node, millis) -> node.pollAndRead(wait, read, millis));
     }
 
-    private Future<Reply> longPoll(
-            Command wait, Function<ConnectionRouter, Future<Reply>> requests) {
-        return apart(wait, node -> node.longPolls.exchange(requests));
+    private Future<Reply> longPoll(Command wait) {
+        return longPoll(wait, (node, millis) -> node.poll(wait, millis));
     }
 
-    private Future<Reply> apart(
-            Command command, Function<ConnectionRouter, Future<Reply>> exchange) {
+    private Future<Reply> longPoll(Command wait, Exchange requests) {
+        return apart(
+                wait,
+                (node, millis) -> node.longPolls.exchange(lent -> requests.with(lent, millis)));
+    }
+
+    private Future<Reply> apart(Command command, Exchange exchange) {
+        long timeoutMillis = options.getRequestTimeoutMillis();
         LeaderRouter router = leaders;
         if (router == null || ended().isComplete()) {
-            return exchange.apply(this);
+            return exchange.with(this, timeoutMillis);
         }
         Context context = shared.context();
         Promise<Reply> reply = Promise.promise();
-        Runnable send = () -> router.sendApart(command, exchange).onComplete(reply);
+        Runnable send = () -> router.sendApart(command, timeoutMillis, exchange).onComplete(reply);
         Contexts.run(context, () -> Contexts.dispatch(context, send));
         return Contexts.on(Contexts.currentOr(context), reply.future());
     }
 
     /** Asks a question of the client's own, which neither delays nor waits for other requests. */
     Future<Reply> lookUp(Command question) {
-        return siblings.sendShared(LOOKUPS, question);
+        return siblings.sendShared(LOOKUPS, question, options.getRequestTimeoutMillis());
     }
 
     void endLookups() {
@@ -271,9 +289,9 @@ final class ConnectionRouter
      * One round trip: the server starts the READ when the WAIT is over. An older server answers it
      * at once, which costs the reader another round.
      */
-    private Future<Reply> pollAndRead(Command wait, Command read) {
-        Future<Reply> waited = poll(wait);
-        Future<Reply> found = poll(read);
+    private Future<Reply> pollAndRead(Command wait, Command read, long patienceMillis) {
+        Future<Reply> waited = poll(wait, patienceMillis);
+        Future<Reply> found = poll(read, patienceMillis);
         return Future.join(waited, found)
                 .transform(
                         both ->
@@ -318,7 +336,9 @@ final class ConnectionRouter
         if (!urgent.contains(verb)) {
             return false;
         }
-        answerWith(request, siblings.sendShared(verb.group(), request.command));
+        answerWith(
+                request,
+                siblings.sendShared(verb.group(), request.command, request.patienceMillis));
         return true;
     }
 

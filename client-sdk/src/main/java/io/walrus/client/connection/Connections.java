@@ -9,8 +9,11 @@ import io.walrus.client.common.Contexts;
 import io.walrus.client.common.Credentials;
 import io.walrus.client.common.Leaders;
 import io.walrus.client.common.RequestMeter;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Reply;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
@@ -21,6 +24,7 @@ import java.util.function.LongSupplier;
 public final class Connections {
 
     private final Context eventLoop;
+    private final long timeoutMillis;
     private final TimeoutClock appendClock = new TimeoutClock(System::nanoTime);
     private final Set<ConnectionRouter> open = ConcurrentHashMap.newKeySet();
     private final Promise<Void> allEnded = Promise.promise();
@@ -32,6 +36,7 @@ public final class Connections {
             Credentials credentials,
             RequestMeter meter) {
         this.eventLoop = eventLoop;
+        this.timeoutMillis = options.getRequestTimeoutMillis();
         var shared =
                 new TcpTransport.Shared(
                         eventLoop,
@@ -58,6 +63,12 @@ public final class Connections {
     /** Returns the transport for everything except idempotent appends. */
     public CommandTransport transport() {
         return home;
+    }
+
+    /** Sends a call whose timeout began at that time of the {@link #appendClock}. */
+    public Future<Reply> send(Command command, long calledNanos) {
+        long usedMillis = TimeUnit.NANOSECONDS.toMillis(appendClock.getAsLong() - calledNanos);
+        return home.send(command, timeoutMillis - usedMillis);
     }
 
     /** Creates the connections for idempotent appends, which their producers must close. */

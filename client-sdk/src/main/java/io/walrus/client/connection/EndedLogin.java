@@ -44,8 +44,8 @@ final class EndedLogin {
     }
 
     /** See {@link PendingRequest#putBack}. */
-    long moveTo(Deque<PendingRequest> waiting) {
-        return PendingRequest.putBack(refused, waiting);
+    void moveTo(Deque<PendingRequest> waiting) {
+        PendingRequest.putBack(refused, waiting);
     }
 
     /** Leaves the retries to the callers, who know whether the order matters. */

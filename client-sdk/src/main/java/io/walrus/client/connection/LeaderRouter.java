@@ -21,7 +21,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 
 /**
  * Sends reads, takes and acknowledgements to the leader of their partition, so that no node has to
@@ -179,7 +178,8 @@ final class LeaderRouter {
     }
 
     /** Runs an exchange that has no order among the other requests. */
-    Future<Reply> sendApart(Command command, Function<ConnectionRouter, Future<Reply>> exchange) {
+    Future<Reply> sendApart(
+            Command command, long timeoutMillis, ConnectionRouter.Exchange exchange) {
         int polls = command.waitMillis() > 0 ? 1 : 0;
         if (longPolls + polls > ConnectionPool.CONNECTIONS_MAX) {
             return Future.failedFuture(ConnectionPool.exhausted());
@@ -188,13 +188,21 @@ final class LeaderRouter {
             discover();
         }
         ConnectionRouter connection = connectionFor(command);
-        Future<Reply> reply = exchange.apply(connection);
+        long calledNanos = main.nowNanos();
+        Future<Reply> reply = exchange.with(connection, timeoutMillis);
         longPolls += polls;
         return reply.transform(
-                        answer ->
-                                fallsBack(command, connection, answer)
-                                        ? exchange.apply(home)
-                                        : reply)
+                        answer -> {
+                            long patienceMillis =
+                                    timeoutMillis
+                                            - TimeUnit.NANOSECONDS.toMillis(
+                                                    main.nowNanos() - calledNanos);
+                            boolean hasTime =
+                                    patienceMillis + command.waitMillis() > timeoutMillis / 10;
+                            return fallsBack(command, connection, answer) && hasTime
+                                    ? exchange.with(home, patienceMillis)
+                                    : reply;
+                        })
                 .andThen(answer -> longPolls -= polls);
     }
 

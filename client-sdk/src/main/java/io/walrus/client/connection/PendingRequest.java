@@ -10,7 +10,6 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
 import java.util.Deque;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A request between its call and its answer. The deadline is set and read on the connection's
@@ -99,20 +98,12 @@ final class PendingRequest {
                 || (plain instanceof BatchCommand.Append batch && batch.segment() != 0);
     }
 
-    /**
-     * Puts the requests in front of the unsent ones. A long poll starts its wait again, which
-     * postpones all deadlines by the returned nanoseconds.
-     */
-    static long putBack(Deque<PendingRequest> repeated, Deque<PendingRequest> waiting) {
-        long waitMillis = 0;
+    /** Puts the requests in front of the unsent ones. They keep their deadlines. */
+    static void putBack(Deque<PendingRequest> repeated, Deque<PendingRequest> waiting) {
         while (!repeated.isEmpty()) {
             PendingRequest request = repeated.removeLast();
             request.sent = request.command;
-            waitMillis = Math.max(waitMillis, request.command.waitMillis());
             waiting.addFirst(request);
         }
-        long nanos = TimeUnit.MILLISECONDS.toNanos(waitMillis);
-        waiting.forEach(request -> request.deadlineNanos += nanos);
-        return nanos;
     }
 }

@@ -48,6 +48,9 @@ final class TcpSession implements FrameHandler {
         /** Returns a HELLO that times out with the request that waits for it. */
         PendingRequest helloBefore(PendingRequest next);
 
+        /** Returns how long a long poll may ask the server to wait if it is written now. */
+        long waitMillisMax(PendingRequest poll);
+
         /** Has {@link #write} called again in a later turn of the event loop. */
         void askForATurn();
 
@@ -148,6 +151,9 @@ final class TcpSession implements FrameHandler {
     }
 
     private Command onTheWire(PendingRequest request) {
+        if (request.command.waitMillis() > 0) {
+            return LongPolls.waitingAtMost(request.command, owner.waitMillisMax(request));
+        }
         Command other = compression.replacementOf(request.command);
         if (other != null && other.unpinned() instanceof BatchCommand.Read read) {
             request.sent = read;

@@ -199,8 +199,8 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
     }
 
     /** Sends a call of the application, for which the owner may choose another node. */
-    Future<Reply> call(Command command) {
-        return send(command, options.getRequestTimeoutMillis(), true);
+    Future<Reply> call(Command command, long patienceMillis) {
+        return send(command, patienceMillis, true);
     }
 
     Future<Reply> send(Command command) {
@@ -306,6 +306,17 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
         waiting.add(request);
     }
 
+    /** Returns the time of the clock that measures timeouts. */
+    long nowNanos() {
+        return nanoClock.getAsLong();
+    }
+
+    /** A poll that is sent late, or again, still leaves half of the timeout for its reply. */
+    @Override
+    public long waitMillisMax(PendingRequest poll) {
+        return millisLeft(poll) - options.getRequestTimeoutMillis() / 2;
+    }
+
     long millisLeft(PendingRequest request) {
         return TimeUnit.NANOSECONDS.toMillis(request.deadlineNanos - nanoClock.getAsLong());
     }
@@ -339,7 +350,7 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
         login.refused(token);
         reconnector.onLoginEnded();
         if (!owner.isHoldingBack()) {
-            lastDeadlineNanos += refused.moveTo(waiting);
+            refused.moveTo(waiting);
         }
     }
 
@@ -407,7 +418,7 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
     }
 
     private void putBack(List<PendingRequest> requests) {
-        lastDeadlineNanos += PendingRequest.putBack(new ArrayDeque<>(requests), waiting);
+        PendingRequest.putBack(new ArrayDeque<>(requests), waiting);
     }
 
     /** The end waits for an empty gate, and a refused request may just have stood in it. */

@@ -170,14 +170,18 @@ final class EndedLoginTest {
     }
 
     @Test
-    void repeatedLongPollPostponesTheDeadlinesBehindIt() {
+    void repeatedLongPollKeepsItsPlaceAndItsDeadline() {
         var ended = new EndedLogin(new ReplyDelivery(context, new AdmissionGate(2, 2)));
-        var waiting = new ArrayDeque<>(List.of(new PendingRequest(put(0), 0, 0, 0, context)));
-        ended.keeps(new PendingRequest(new Command.Wait("t", 0, 0, 7), 0, 0, 0, context), REFUSAL);
+        var unsent = new PendingRequest(put(0), 0, 0, 0, context);
+        var poll = new PendingRequest(new Command.Wait("t", 0, 0, 7), 0, 0, 0, context);
+        var waiting = new ArrayDeque<>(List.of(unsent));
+        ended.keeps(poll, REFUSAL);
 
         ended.moveTo(waiting);
 
-        assertThat(waiting).hasSize(2).allMatch(request -> request.deadlineNanos == 7_000_000);
+        assertThat(waiting)
+                .containsExactly(poll, unsent)
+                .allMatch(request -> request.deadlineNanos == 0);
     }
 
     /** The predicate gets the number of the connection, from 1. */

@@ -7,6 +7,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.Codec;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientOptions;
@@ -49,10 +50,11 @@ final class LeaderRouterTest {
                     .setAddresses(home.server.address())
                     .setToken("secret")
                     .setRequestTimeoutMillis(600_000);
-    private final ConnectionRouter client =
-            HomeConnection.open(vertx.getOrCreateContext(), options);
+    private ConnectionRouter client = HomeConnection.open(vertx.getOrCreateContext(), options);
 
     private volatile int leaderNode = 2;
+    private volatile String fingerprint = "ours";
+    private volatile Node advertised = leader;
 
     @AfterEach
     void stop() {
@@ -128,6 +130,71 @@ final class LeaderRouterTest {
         leaderNode = 1;
         await(full.put("t", Buffer.buffer("entry")));
         assertThat(await(full.send(READ))).isEqualTo(home.answer());
+    }
+
+    @Test
+    void typedAppendFollowsALeaderToAnotherAddress() {
+        var moved = new Node();
+
+        appendBeforeAndAfter(() -> advertised = moved);
+
+        assertThat(moved.appends()).isEqualTo(1);
+    }
+
+    @Test
+    void typedAppendContinuesWhenAnUpgradeRevealsTheFingerprint() {
+        fingerprint = "";
+
+        appendBeforeAndAfter(() -> fingerprint = "ours");
+
+        assertThat(leader.appends()).isEqualTo(2);
+    }
+
+    /** The client learns of the change through another topic, and closes the first's connection. */
+    private void appendBeforeAndAfter(Runnable change) {
+        WalrusClient full = WalrusClient.create(vertx, options);
+        var orders = full.topic("orders", Codec.string(), Codec.string());
+        await(orders.append("ada", "before"));
+        change.run();
+        leaderNode = 3;
+        await(full.put("other", Buffer.buffer("entry")));
+        leaderNode = 2;
+
+        await(orders.append("ada", "after"));
+    }
+
+    @Test
+    void typedAppendWaitsWhileOtherCallsFillItsConnection() {
+        leaderNode = 1;
+        WalrusClient full = WalrusClient.create(vertx, options.setPendingMax(1));
+        var orders = full.topic("orders", Codec.string(), Codec.string());
+        await(orders.append("ada", "before"));
+        home.holds = PUT::equals;
+        full.send(PUT);
+        until(() -> home.held.size() == 1);
+
+        Future<?> appended = orders.append("ada", "after");
+        home.held.get(0).reply(Reply.ok());
+
+        await(appended);
+        assertThat(home.appends()).isEqualTo(2);
+    }
+
+    @Test
+    void longPollThatIsRepeatedAtHomeEndsWhenTheFirstWouldHave() {
+        client =
+                HomeConnection.open(
+                        vertx.getOrCreateContext(), options.setRequestTimeoutMillis(2_000));
+        routeToLeader();
+        leader.holds = request -> ((Command) request).verb() == Verb.TAKE;
+        Future<Reply> taken = client.sendApart(TAKE);
+        until(() -> leader.held.size() == 1);
+        await(vertx.timer(1_100));
+
+        leader.server.close();
+
+        assertThat(await(taken)).isEqualTo(home.answer());
+        assertThat(home.received(Verb.TAKE).get(0).waitMillis()).isLessThan(TAKE.waitMillis());
     }
 
     @Test
@@ -225,9 +292,10 @@ final class LeaderRouterTest {
     private Reply metrics() {
         return new Reply.Json(
                 """
-                {"cluster_fingerprint": "ours", "membership_config": {"membership": {"nodes": {
+                {"cluster_fingerprint": "%s", "membership_config": {"membership": {"nodes": {
                  "1": {"client_addr": "%s"}, "2": {"client_addr": "%s"}}}}}"""
-                        .formatted(home.server.address(), leader.server.address()));
+                        .formatted(
+                                fingerprint, home.server.address(), advertised.server.address()));
     }
 
     private final class Node {
@@ -244,6 +312,17 @@ final class LeaderRouterTest {
         void greet(NodeGreeting greeting) {
             hello = new Reply.Json(greeting.addTo(new JsonObject()).encode());
             server.answerProbesWith(hello);
+        }
+
+        int appends() {
+            return received(Verb.APPENDR).size();
+        }
+
+        List<Command> received(Verb verb) {
+            return server.received().stream()
+                    .map(Command.class::cast)
+                    .filter(command -> command.verb() == verb)
+                    .toList();
         }
 
         /** An error is a valid reply to every verb, and this one names its node. */
@@ -265,7 +344,7 @@ final class LeaderRouterTest {
                         new Reply.Json(
                                 "{\"topic_id\":7,\"current_segment\":1,\"leader_node\":%s}"
                                         .formatted(leaderNode)));
-            } else if (verb == Verb.APPENDP) {
+            } else if (verb == Verb.APPENDP || verb == Verb.APPENDR) {
                 from.reply(new Reply.Place(1, 0));
             } else {
                 from.reply(verb == Verb.METRICS ? metrics() : answer());
