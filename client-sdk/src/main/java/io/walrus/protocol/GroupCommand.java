@@ -149,6 +149,8 @@ public sealed interface GroupCommand extends Command.OnGroup {
      *       whose hold has expired.
      *   <li>{@code redelivered}: The number of unfinished entries that were delivered more than
      *       once.
+     *   <li>{@code last_deliveries}: The number of entries that have failed together with others,
+     *       and are now in flight for the last time. It is omitted if there are none.
      *   <li>{@code dead_letters}: The number of dead letters that have been neither redriven nor
      *       acknowledged.
      *   <li>{@code missed}: The number of entries that were removed by retention or {@code TRIM},

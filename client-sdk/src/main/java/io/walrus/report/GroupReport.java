@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  *     created; null if it is unknown
  * @param nextSegment the segment of the first entry that was never delivered; null if it is unknown
  * @param partitions the number of partitions that the report adds up; 0 for a single one
+ * @param lastDeliveries entries that have failed together with others, and are now in flight for
+ *     the last time. Other such entries wait for them, in all partitions.
  */
 @SuppressWarnings("exports")
 public record GroupReport(
@@ -58,7 +60,62 @@ public record GroupReport(
         @OmitEmpty @Nullable Integer startSegment,
         @OmitEmpty @Nullable Long startOffset,
         @OmitEmpty @Nullable Integer nextSegment,
-        @OmitEmpty int partitions) {
+        @OmitEmpty int partitions,
+        @OmitEmpty int lastDeliveries) {
+
+    /** Creates a report without last deliveries. */
+    public GroupReport(
+            String topic,
+            String group,
+            long waiting,
+            long blocked,
+            long delayed,
+            long taken,
+            long overdue,
+            long redelivered,
+            long deadLetters,
+            long missed,
+            long oldestMillis,
+            int segment,
+            long offset,
+            int maxDeliveries,
+            String deadLetterTopic,
+            boolean byKey,
+            long topicId,
+            long groupId,
+            @Nullable Long lastTakeMillis,
+            @Nullable Long lastAckMillis,
+            @Nullable Integer startSegment,
+            @Nullable Long startOffset,
+            @Nullable Integer nextSegment,
+            int partitions) {
+        this(
+                topic,
+                group,
+                waiting,
+                blocked,
+                delayed,
+                taken,
+                overdue,
+                redelivered,
+                deadLetters,
+                missed,
+                oldestMillis,
+                segment,
+                offset,
+                maxDeliveries,
+                deadLetterTopic,
+                byKey,
+                topicId,
+                groupId,
+                lastTakeMillis,
+                lastAckMillis,
+                startSegment,
+                startOffset,
+                nextSegment,
+                partitions,
+                0);
+    }
 
     /**
      * Adds up the partitions of a topic, at least one. The total has the ids of the first, and no
@@ -90,7 +147,8 @@ public record GroupReport(
                 null,
                 null,
                 null,
-                partitions.size());
+                partitions.size(),
+                (int) sum(partitions, GroupReport::lastDeliveries));
     }
 
     private static long sum(List<GroupReport> reports, ToLongFunction<GroupReport> count) {

@@ -3,6 +3,7 @@ package io.walrus.node.operation.group;
 import io.walrus.node.task.Scheduler;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
 /**
@@ -39,6 +40,11 @@ final class GroupClock {
 
     CompletionStage<Void> delay(long millis) {
         return scheduler.delay(millis);
+    }
+
+    /** Fails with a {@link TimeoutException} unless the stage completes in time. */
+    <T> CompletionStage<T> within(long millis, CompletionStage<T> stage) {
+        return scheduler.within(millis, stage, TimeoutException::new);
     }
 
     /**

@@ -12,7 +12,6 @@ import io.walrus.node.segment.read.TopicReads;
 import io.walrus.node.task.Limits.Usages;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.Partition;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.TransactionalProducer;
 import java.util.ArrayList;
@@ -69,6 +68,7 @@ public final class GroupCoordinator implements Coordinator {
             DeadLetters deadLetters,
             GroupMemory memory,
             WorkSignal work,
+            LastDeliveryTurns turns,
             Participants participants,
             GroupClock clock) {
         this.transactions = new GroupTransactions(group, store, participants, clock::millis);
@@ -89,15 +89,7 @@ public final class GroupCoordinator implements Coordinator {
                         deadLetters,
                         memory.letterBatches(),
                         clock::millis);
-        this.takes =
-                new TakeQueue(
-                        Partition.of(group.topic().name()).index(),
-                        store,
-                        reader,
-                        missed,
-                        ahead,
-                        letters,
-                        clock);
+        this.takes = new TakeQueue(turns, store, reader, missed, ahead, letters, clock);
         this.rejections = new Rejections(store, letters, clock);
         this.redrive = new Redrive(group, store, deadLetters, memory.redriveReads(), clock::millis);
     }
@@ -253,6 +245,7 @@ public final class GroupCoordinator implements Coordinator {
                             claim[0] = state.newClaim();
                             long[] given = held(state, notReturned(state, receipts), late);
                             store.change(Kind.EXEMPT, 1, exempt.apply(state));
+                            state.suspects().onGivingBack(receipts, clock.millis());
                             long[] suspected = state.suspects().among(given, receipts);
                             CompletionStage<Void> change = store.change(Kind.GIVE_BACK, due, given);
                             store.change(Kind.EXEMPT, GroupChange.SUSPECTED, suspected);

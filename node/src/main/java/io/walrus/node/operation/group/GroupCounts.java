@@ -9,6 +9,7 @@ package io.walrus.node.operation.group;
  *     has taken again
  * @param delayed of the returned entries, those that await their not-before time
  * @param redelivered pending entries that were delivered more than once
+ * @param lastDeliveries see {@link Suspects#lastDeliveries}
  * @param deadLetters entries that became dead letters and were neither sent back nor acknowledged
  * @param first the packed place of the first entry that is not done
  * @param firstUndelayed the same, but ignoring delayed entries
@@ -19,6 +20,7 @@ record GroupCounts(
         long returned,
         long delayed,
         long redelivered,
+        int lastDeliveries,
         long deadLetters,
         long first,
         long firstUndelayed) {
@@ -50,6 +52,7 @@ record GroupCounts(
                 count.returned,
                 count.delayed,
                 count.redelivered,
+                state.suspects().lastDeliveries(nowMillis),
                 state.buried() - state.revived(),
                 count.first,
                 count.firstUndelayed);

@@ -71,7 +71,8 @@ final class GroupReporter {
                             start.isPresent() ? PackedPlace.segment(start.getAsLong()) : null,
                             start.isPresent() ? PackedPlace.offset(start.getAsLong()) : null,
                             PackedPlace.segment(store.with(GroupState::next)),
-                            0);
+                            0,
+                            counts.lastDeliveries());
                 };
         return entriesFrom(topic, TopicReads.skipSealedEnds(topic, next))
                 .thenCombine(age(topic, PackedPlace.position(counts.firstUndelayed())), report);

@@ -133,6 +133,7 @@ final class GroupState {
                 next = Math.max(next, place + 1);
             }
             case ACKNOWLEDGE -> {
+                suspects.onSuccess(place);
                 if (!remove(place, dueMillis) && buriedEntries.acknowledge(place)) {
                     revived = Math.min(buried, revived + 1);
                 }
@@ -184,6 +185,7 @@ final class GroupState {
             GroupChange.Kind kind, long dueMillis, long place, ReservedEntries.Reserved entry) {
         switch (kind) {
             case COMMIT -> {
+                suspects.onSuccess(place);
                 reserved.remove(place);
                 remove(place, dueMillis);
             }
@@ -247,6 +249,7 @@ final class GroupState {
         pending.mapDues(converted);
         reserved.all().forEach(entry -> entry.dueMillis = converted.apply(entry.dueMillis, 1));
         markedMillis = OptionalLong.of(newMillis);
+        suspects.resume(newMillis);
     }
 
     /** The latest recorded time of the coordinator; empty if that ran an earlier release. */

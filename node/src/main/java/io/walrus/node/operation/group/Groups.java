@@ -506,6 +506,7 @@ public final class Groups implements MaintainedPart {
                     new NodeDeadLetters(node, metadata, runtime.replicas(), topic.name(), own),
                     memory,
                     work,
+                    new LastDeliveryTurns(group, store, metadata::view, node, clock),
                     participants,
                     clock);
         }

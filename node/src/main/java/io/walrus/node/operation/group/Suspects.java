@@ -2,14 +2,18 @@ package io.walrus.node.operation.group;
 
 import io.walrus.protocol.Receipt;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 
 /**
  * Keeps one bad entry from turning the entries around it into dead letters.
@@ -18,6 +22,11 @@ import java.util.function.IntSupplier;
  * was: its hold expired, or it failed together with others. As suspects approach the delivery
  * limit, fewer of them may be in flight at a time: 64, then 8, and only one for the last delivery.
  * The others wait, while new entries are delivered as usual.
+ *
+ * <p>Only the last rule protects good entries, and {@link LastDeliveryTurns} extends it to the
+ * whole topic. The other two merely keep the number of last deliveries low. Each suspect that
+ * succeeds therefore widens those windows by one, and each that fails again takes back half of the
+ * gain.
  *
  * <p>Only the marks are stored. A waiting suspect merely has a later due time. Used under the
  * state's lock.
@@ -34,31 +43,42 @@ public final class Suspects {
     private static final int COUNT_MAX = 100_000;
 
     /** The longest time for which a suspect in flight delays the others. */
-    private static final int BLOCKING_MILLIS_MAX = 60_000;
+    static final int BLOCKING_MILLIS_MAX = 60_000;
+
+    /** After this long without suspects, earlier successes say nothing about the next ones. */
+    private static final int EVIDENCE_MILLIS = 2 * BLOCKING_MILLIS_MAX;
+
+    /** A share consumer that closes at one node may still be fetching from the others. */
+    private static final int CLOSING_MILLIS = 3_000;
+
+    private static final int UNRESTRICTED = IN_FLIGHT_MAX.length;
+    private static final long NONE = -1;
 
     /**
-     * A consumer that crashes holds entries of several partitions, whose coordinators do not know
-     * each other. Each starts its last deliveries at another time, so that they do not meet again.
+     * @param left the deliveries that the entry has left after this one
      */
-    private static final int STAGGER_MILLIS = 500;
-
-    private static final int STAGGER_STEPS = 8;
-
-    private record InFlight(int inFlightMax, long untilMillis) {}
+    private record InFlight(long place, int left, long untilMillis) {}
 
     private final PendingEntries pending;
     private final Map<Long, Integer> exempt;
     private final IntSupplier deliveriesMax;
     private final Set<Long> marked = new HashSet<>();
     private final Map<Long, InFlight> inFlight = new HashMap<>();
+    private final NavigableSet<InFlight> byEnd =
+            new TreeSet<>(
+                    Comparator.comparingLong(InFlight::untilMillis)
+                            .thenComparingLong(InFlight::place));
+    private final int[] countByLeft = new int[UNRESTRICTED];
 
     /** The due times that the waiting suspects were given, in the order of their turns. */
     private final Map<Long, Long> waiting = new LinkedHashMap<>();
 
-    /** When the current series of last deliveries starts, and when it counts as over. */
-    private long seriesStartMillis = Long.MIN_VALUE;
+    /** The entry that is next for a last delivery, until the other partitions may see that. */
+    private long unannounced = NONE;
 
-    private long seriesEndMillis = Long.MIN_VALUE;
+    private int successes;
+    private long lastSeenMillis;
+    private long closingUntilMillis = Long.MIN_VALUE;
 
     Suspects(PendingEntries pending, Map<Long, Integer> exempt, IntSupplier deliveriesMax) {
         this.pending = pending;
@@ -70,6 +90,9 @@ public final class Suspects {
     void mark(long place) {
         if (deliveriesMax.getAsInt() > 1 && marked.size() < COUNT_MAX && pending.contains(place)) {
             marked.add(place);
+            // An entry is marked when it is given back, but only at its next delivery if it
+            // expires.
+            successes /= pending.isHeld(place) ? 1 : 2;
         }
     }
 
@@ -86,6 +109,16 @@ public final class Suspects {
                                 isAmbiguous(
                                         place, reasons.getOrDefault(place, ""), returned.length))
                 .toArray();
+    }
+
+    /** Lets a last delivery whose consumer has gone count for a little longer. */
+    void onGivingBack(List<Receipt> receipts, long nowMillis) {
+        for (Receipt receipt : receipts) {
+            InFlight entry = inFlight.get(GroupCoordinator.placeOf(receipt));
+            if (entry != null && entry.left() == 0 && receipt.why().equals(INTERRUPTED)) {
+                closingUntilMillis = nowMillis + CLOSING_MILLIS;
+            }
+        }
     }
 
     /** An entry that is given back without a reason has not failed. */
@@ -106,7 +139,7 @@ public final class Suspects {
 
     /** Whether an entry that is due may only be delivered through {@link #admit}. */
     boolean isRestricted(long place) {
-        return inFlightMaxFor(place) < Integer.MAX_VALUE;
+        return leftFor(place) < UNRESTRICTED;
     }
 
     /**
@@ -114,14 +147,16 @@ public final class Suspects {
      * cannot know which entries its subscriber had started. With a limit of one, the first delivery
      * was already the last.
      */
-    private int inFlightMaxFor(long place) {
+    private int leftFor(long place) {
         int limit = deliveriesMax.getAsInt();
         if (limit <= 1 || !isSuspect(place)) {
-            return Integer.MAX_VALUE;
+            return UNRESTRICTED;
         }
-        int used = pending.deliveries(place) - Math.min(1, exempt.getOrDefault(place, 0));
-        int left = Math.max(0, limit - used - 1);
-        return left < IN_FLIGHT_MAX.length ? IN_FLIGHT_MAX[left] : Integer.MAX_VALUE;
+        return Math.min(UNRESTRICTED, Math.max(0, limit - used(place) - 1));
+    }
+
+    private int used(long place) {
+        return pending.deliveries(place) - Math.min(1, exempt.getOrDefault(place, 0));
     }
 
     private boolean isSuspect(long place) {
@@ -129,41 +164,45 @@ public final class Suspects {
     }
 
     /** Counts a restricted entry as in flight, unless it has to wait. */
-    boolean admit(long place, int partition, long nowMillis, int holdMillis) {
-        inFlight.remove(place);
+    boolean admit(long place, long nowMillis, int holdMillis) {
+        successes = nowMillis - lastSeenMillis > EVIDENCE_MILLIS ? 0 : successes;
+        lastSeenMillis = nowMillis;
+        expire(nowMillis);
+        remove(place);
         waiting.remove(place);
-        inFlight.values().removeIf(other -> other.untilMillis() <= nowMillis);
-        int inFlightMax = inFlightMaxFor(place);
-        if ((inFlightMax == 1 && !hasSeriesStarted(partition, nowMillis))
-                || roomFor(inFlightMax) <= 0) {
+        int left = leftFor(place);
+        if (roomFor(left) <= 0) {
             return false;
         }
-        long untilMillis = nowMillis + Math.min(holdMillis, BLOCKING_MILLIS_MAX);
-        inFlight.put(place, new InFlight(inFlightMax, untilMillis));
+        add(new InFlight(place, left, nowMillis + Math.min(holdMillis, BLOCKING_MILLIS_MAX)));
+        unannounced = left == 0 ? place : NONE;
         return true;
     }
 
-    private boolean hasSeriesStarted(int partition, long nowMillis) {
-        if (nowMillis >= seriesEndMillis) {
-            seriesStartMillis = nowMillis + (long) STAGGER_MILLIS * (partition % STAGGER_STEPS);
+    private void expire(long nowMillis) {
+        while (!byEnd.isEmpty() && byEnd.first().untilMillis() <= nowMillis) {
+            long place = byEnd.first().place();
+            boolean isExtended = pending.dueMillis(place) > nowMillis;
+            successes /= isExtended ? 1 : 2;
+            remove(place);
         }
-        seriesEndMillis = nowMillis + BLOCKING_MILLIS_MAX;
-        return nowMillis >= seriesStartMillis;
     }
 
-    private int roomFor(int inFlightMax) {
-        return inFlight.values().stream()
-                        .mapToInt(InFlight::inFlightMax)
-                        .reduce(inFlightMax, Math::min)
-                - inFlight.size();
+    /** The strictest rule among the suspects in flight applies to all of them. */
+    private int roomFor(int left) {
+        int strictest = 0;
+        while (strictest < Math.min(left, UNRESTRICTED - 1) && countByLeft[strictest] == 0) {
+            strictest++;
+        }
+        return IN_FLIGHT_MAX[strictest] + (strictest == 0 ? 0 : successes) - inFlight.size();
     }
 
     /** Makes an entry that was not admitted wait until there is room for it. */
     void postpone(long place) {
-        long dueMillis =
-                inFlight.values().stream()
-                        .mapToLong(InFlight::untilMillis)
-                        .reduce(seriesStartMillis, Math::max);
+        postpone(place, byEnd.last().untilMillis());
+    }
+
+    private void postpone(long place, long dueMillis) {
         pending.setDue(place, dueMillis);
         if (waiting.size() < COUNT_MAX) {
             waiting.put(place, dueMillis);
@@ -175,17 +214,72 @@ public final class Suspects {
         return !waiting.isEmpty() && Long.valueOf(dueMillis).equals(waiting.get(place));
     }
 
+    /** Whether an entry was admitted for its last delivery, and needs its partition's turn. */
+    boolean needsTurn(long place) {
+        return place == unannounced;
+    }
+
+    /** Lets the last delivery that was admitted count in {@link #lastDeliveries}. */
+    void announce() {
+        unannounced = NONE;
+    }
+
+    /** Makes an admitted entry wait for another partition. The other suspects stay behind it. */
+    void awaitTurn(long place, long retryMillis) {
+        unannounced = inFlight.containsKey(place) ? place : NONE;
+        postpone(place, retryMillis);
+    }
+
+    /** Makes the entry that waits for another partition due, if there is one. */
+    void retryTurn() {
+        if (unannounced != NONE && isWaiting(unannounced, pending.dueMillis(unannounced))) {
+            pending.setDue(unannounced, 0);
+        }
+    }
+
+    /** Returns how many last deliveries are in flight, or have been announced. */
+    int lastDeliveries(long nowMillis) {
+        expire(nowMillis);
+        int announced = countByLeft[0] - (unannounced == NONE ? 0 : 1);
+        return Math.max(announced, nowMillis < closingUntilMillis ? 1 : 0);
+    }
+
+    /** Finds the last deliveries that an earlier coordinator has made, and that are still held. */
+    void resume(long nowMillis) {
+        successes = 0;
+        int limit = deliveriesMax.getAsInt();
+        long untilMillisMax = nowMillis + BLOCKING_MILLIS_MAX;
+        for (long place : Stream.concat(marked.stream(), exempt.keySet().stream()).toList()) {
+            boolean isSuspect = marked.contains(place) || exempt.getOrDefault(place, 0) > 1;
+            if (limit > 1 && isSuspect && pending.isHeld(place) && used(place) >= limit) {
+                remove(place);
+                add(new InFlight(place, 0, Math.min(pending.dueMillis(place), untilMillisMax)));
+            }
+        }
+    }
+
+    /** Notes that a worker has finished an entry, before it is forgotten. */
+    void onSuccess(long place) {
+        if ((!marked.isEmpty() && marked.contains(place))
+                || (!inFlight.isEmpty() && inFlight.containsKey(place))) {
+            successes = Math.min(COUNT_MAX, successes + 1);
+        }
+    }
+
     /** Notes that an entry is no longer in flight, which makes the next suspects due. */
     void onReturned(long place) {
-        if (inFlight.isEmpty() || inFlight.remove(place) == null) {
-            return;
+        if (!inFlight.isEmpty() && remove(place)) {
+            wakeNext();
         }
+    }
+
+    private void wakeNext() {
         Iterator<Map.Entry<Long, Long>> turns = waiting.entrySet().iterator();
         for (int woken = 0; turns.hasNext(); ) {
             Map.Entry<Long, Long> next = turns.next();
             long other = next.getKey();
             if (pending.dueMillis(other) == next.getValue()) {
-                if (woken++ >= roomFor(inFlightMaxFor(other))) {
+                if (woken++ >= roomFor(leftFor(other))) {
                     return;
                 }
                 pending.setDue(other, 0);
@@ -201,5 +295,25 @@ public final class Suspects {
             waiting.remove(place);
         }
         onReturned(place);
+        if (inFlight.isEmpty() && !waiting.isEmpty()) {
+            // The entry may have been woken, and then acknowledged by its earlier holder.
+            wakeNext();
+        }
+    }
+
+    private void add(InFlight entry) {
+        inFlight.put(entry.place(), entry);
+        byEnd.add(entry);
+        countByLeft[entry.left()]++;
+    }
+
+    private boolean remove(long place) {
+        InFlight entry = inFlight.remove(place);
+        if (entry != null) {
+            byEnd.remove(entry);
+            countByLeft[entry.left()]--;
+            unannounced = place == unannounced ? NONE : unannounced;
+        }
+        return entry != null;
     }
 }

@@ -59,10 +59,12 @@ final class TakeQueue {
      * Entries that no other request may take meanwhile, and when each of them became due.
      *
      * @param hasSuspects whether they are {@link Suspects}, which share a reply with no others
+     * @param needsTurn whether it is the last delivery of a single suspect
      */
-    private record Claim(Map<Long, Long> dueMillis, long number, boolean hasSuspects) {}
+    private record Claim(
+            Map<Long, Long> dueMillis, long number, boolean hasSuspects, boolean needsTurn) {}
 
-    private final int partition;
+    private final LastDeliveryTurns turns;
     private final StoredState store;
     private final PendingReader reader;
     private final MissedEntries missed;
@@ -74,14 +76,14 @@ final class TakeQueue {
     private final SerialTask serving = new SerialTask(this::serveNext);
 
     TakeQueue(
-            int partition,
+            LastDeliveryTurns turns,
             StoredState store,
             PendingReader reader,
             MissedEntries missed,
             ReadAhead ahead,
             DeadLetterWriter letters,
             GroupClock clock) {
-        this.partition = partition;
+        this.turns = turns;
         this.store = store;
         this.reader = reader;
         this.missed = missed;
@@ -154,12 +156,7 @@ final class TakeQueue {
         try {
             missed.skipPending();
             Claim claim = claim(waiting.take());
-            return reader.read(List.copyOf(claim.dueMillis().keySet()), waiting.bytesMax())
-                    .thenCompose(
-                            due ->
-                                    readNew(claim, due, waiting)
-                                            .thenAccept(
-                                                    fresh -> deliver(claim, due, fresh, waiting)))
+            return (claim.needsTurn() ? serveInTurn(claim, waiting) : serve(claim, waiting))
                     .exceptionally(
                             failure -> {
                                 store.run(state -> release(state, claim, List.of()));
@@ -170,6 +167,35 @@ final class TakeQueue {
             waiting.answer().completeExceptionally(refused);
             return CompletableFuture.completedFuture(null);
         }
+    }
+
+    private CompletionStage<Void> serve(Claim claim, Waiting waiting) {
+        return reader.read(List.copyOf(claim.dueMillis().keySet()), waiting.bytesMax())
+                .thenCompose(
+                        due ->
+                                readNew(claim, due, waiting)
+                                        .thenAccept(fresh -> deliver(claim, due, fresh, waiting)));
+    }
+
+    private CompletionStage<Void> serveInTurn(Claim claim, Waiting waiting) {
+        // The consumer may have crashed meanwhile, because of the previous last delivery.
+        return turns.attempt()
+                .thenApply(isTurn -> isTurn && waiting.isConnected().getAsBoolean())
+                .thenCompose(isTurn -> isTurn ? serve(claim, waiting) : giveWay(claim, waiting));
+    }
+
+    /** The request may still get other entries. */
+    private CompletionStage<Void> giveWay(Claim claim, Waiting waiting) {
+        long place = claim.dueMillis().keySet().iterator().next();
+        long retryMillis = turns.retryMillis();
+        store.run(
+                state -> {
+                    if (state.isClaimed(place, claim.number())) {
+                        state.suspects().awaitTurn(place, retryMillis);
+                    }
+                });
+        serveAgain(waiting.repeated(waiting.repeats() + 1));
+        return CompletableFuture.completedFuture(null);
     }
 
     /** Claims due entries. Those that have used up their deliveries become dead letters instead. */
@@ -196,7 +222,7 @@ final class TakeQueue {
                 state.claim(place, number);
             } else if (!kept.isEmpty() && isSuspect != hasSuspects) {
                 break;
-            } else if (isSuspect && !suspects.admit(place, partition, now, take.holdMillis())) {
+            } else if (isSuspect && !suspects.admit(place, now, take.holdMillis())) {
                 suspects.postpone(place);
             } else {
                 hasSuspects = isSuspect;
@@ -204,7 +230,8 @@ final class TakeQueue {
                 state.claim(place, number);
             }
         }
-        return new Claim(kept, number, hasSuspects);
+        boolean needsTurn = hasSuspects && suspects.needsTurn(kept.keySet().iterator().next());
+        return new Claim(kept, number, hasSuspects, needsTurn);
     }
 
     /** Fills the reply with new entries. A failure matters only if the reply would be empty. */
@@ -262,6 +289,10 @@ final class TakeQueue {
     private boolean isRepeated(Waiting waiting) {
         if (waiting.repeats() >= REPEATS_MAX) {
             return false;
+        }
+        if (waiting.repeats() == 0 && turns.isResponsive()) {
+            // The partition that a last delivery waits for may have finished its own.
+            store.run(state -> state.suspects().retryTurn());
         }
         CompletableFuture<Void> buried = letters.batchDone();
         boolean isBurying = !buried.isDone();

@@ -70,7 +70,7 @@ class GroupStateTest {
         assertThat(state.counts(200))
                 .isEqualTo(
                         new GroupCounts(
-                                1, 1, 1, 0, 1, 0, PackedPlace.of(1, 1), PackedPlace.of(1, 1)));
+                                1, 1, 1, 0, 1, 0, 0, PackedPlace.of(1, 1), PackedPlace.of(1, 1)));
     }
 
     @Test

@@ -60,6 +60,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The real {@link Groups} of node 1, with the group g of topic t, on segments in memory. */
@@ -89,6 +90,9 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
 
     /** Completes when the coordinator of transactions replies. */
     CompletionStage<Void> enlisted = CompletableFuture.completedStage(null);
+
+    /** The time that a request for a partition's report takes, and that its reply takes. */
+    ToIntFunction<String> reportMillis = partition -> 0;
 
     List<Long> orphans = List.of();
     String slowTopic = "";
@@ -170,6 +174,21 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
 
     TopicMetadata own() {
         return topic(ownName());
+    }
+
+    TopicMetadata ownOf(String partition) {
+        return topic(new GroupTopic(topic(partition).id(), "g").name());
+    }
+
+    /** Gives the topic this many partitions, which inherit the group, and returns their names. */
+    List<String> growTo(int count) {
+        if (count > 1) {
+            List<Placement> added = Collections.nCopies(count - 1, Placement.single(1));
+            apply(new PartitionCommand.AddPartitions("t", topic("t").id(), 1, added));
+        }
+        List<TopicMetadata> partitions = metadata.view().partitionsOf("t");
+        partitions.stream().skip(1).forEach(one -> create(new GroupTopic(one.id(), "g").name()));
+        return partitions.stream().map(TopicMetadata::name).toList();
     }
 
     List<Buffer> segment(TopicMetadata topic, int number) {
@@ -350,14 +369,15 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
     }
 
     private CompletionStage<Reply> answer(GroupCommand command) {
+        String name = command.topic();
         if (command instanceof GroupCommand.State) {
-            return groups.status(own(), topic("t")).thenApply(ReplyCodecs.GROUP::encode);
+            return groups.status(ownOf(name), topic(name)).thenApply(ReplyCodecs.GROUP::encode);
         }
         if (command instanceof GroupCommand.Redrive) {
-            return groups.redrive(own(), topic("t"))
+            return groups.redrive(ownOf(name), topic(name))
                     .thenApply(count -> ReplyCodecs.REDRIVEN.encode((long) count));
         }
-        return GroupRequests.answer(groups, own(), topic("t"), command, () -> true);
+        return GroupRequests.answer(groups, ownOf(name), topic(name), command, () -> true);
     }
 
     /** A transaction's number is its producer's epoch. */
@@ -380,7 +400,15 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
 
     @Override
     public CompletionStage<GroupReport> report(StoredTopic partition, String group) {
-        throw new AssertionError("a topic with one partition has no other one to ask");
+        String name = partition.name();
+        return scheduler
+                .delay(reportMillis.applyAsInt(name))
+                .thenCompose(arrived -> groups.status(ownOf(name), topic(name)))
+                .thenCompose(
+                        report ->
+                                scheduler
+                                        .delay(reportMillis.applyAsInt(name))
+                                        .thenApply(arrived -> report));
     }
 
     @Override

@@ -3,17 +3,21 @@ package io.walrus.node.operation.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
+import io.walrus.protocol.Reply;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -148,20 +152,164 @@ final class SuspectsTest {
     }
 
     @Test
-    void partitionsStartTheirLastDeliveriesAtDifferentTimes() {
-        var startMillis = new HashSet<Long>();
-        for (int partition = 0; partition < 8; partition++) {
-            var pending = new PendingEntries(false);
-            var suspects = new Suspects(pending, Map.of(), () -> 2);
-            pending.put(7, 0, 1, true);
-            if (!suspects.admit(7, partition, 0, 1_000)) {
-                suspects.postpone(7);
-                assertThat(suspects.admit(7, partition, pending.dueMillis(7), 1_000)).isTrue();
-            }
-            startMillis.add(pending.dueMillis(7));
+    void successesWidenTheWindow() {
+        makeSuspects(3, 200);
+
+        assertThat(roundsUntilDone()).containsExactly(8, 16, 32, 64, 80);
+    }
+
+    @Test
+    void successesDoNotWidenTheLastDeliveries() {
+        makeSuspects(2, 20);
+
+        assertThat(roundsUntilDone()).hasSize(20);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CRASH", "CLOSE"})
+    void anotherFailureNarrowsTheWindowAgain(Failure failure) {
+        makeSuspects(4, 400);
+        finish(takeAll());
+        List<Receipt> widened = takeAll();
+        assertThat(widened).hasSize(128);
+
+        fail(failure, widened);
+
+        assertThat(takeAll().size()).isIn(8, 64);
+    }
+
+    @Test
+    void successesOfAnEarlierIncidentDoNotCount() {
+        makeSuspects(3, 200);
+        roundsUntilDone();
+        group.pass(3_600_000);
+
+        makeSuspects(3, 200);
+
+        assertThat(takeAll()).hasSize(8);
+    }
+
+    @Test
+    void lateAcknowledgementOfTheNextSuspectDoesNotStopTheOthers() {
+        group.set(2);
+        group.put(3, "job");
+        List<Receipt> expired = group.take(3);
+        group.expire();
+        finish(takeAll());
+
+        finish(List.of(expired.get(1)));
+
+        assertThat(group.take(10)).extracting(Receipt::offset).containsExactly(2L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void newCoordinatorKnowsOfTheLastDeliveryInFlight(int failovers) {
+        Receipt suspect = firstOfThreeSuspects();
+        for (int i = 0; i < failovers; i++) {
+            group.failOver(1);
+            assertThat(group.report("last_deliveries")).isOne();
         }
 
-        assertThat(startMillis).hasSize(8);
+        assertThat(group.take(10)).isEmpty();
+        finish(List.of(suspect));
+        assertThat(group.take(10)).hasSize(1);
+    }
+
+    @Test
+    void consumerThatHoldsNothingGetsALastDeliveryFromAnyPartitionAtOnce() {
+        List<String> partitions = twoSuspectsInEachOf(12);
+
+        for (int round = 0; round < 2; round++) {
+            for (String partition : partitions) {
+                List<Receipt> taken = takeFrom(partition);
+                assertThat(taken).as(partition).hasSize(1);
+                group.ask(new GroupCommand.Acknowledge(partition, "g", taken));
+            }
+        }
+    }
+
+    @Test
+    void lastDeliveryWaitsForThatOfAnotherPartitionWhileNewEntriesPass() {
+        String second = twoSuspectsInEachOf(2).get(1);
+        List<Receipt> first = takeFrom("t");
+        group.segment(group.topic(second), 1).add(Buffer.buffer("new"));
+
+        assertThat(takeFrom(second)).extracting(Receipt::offset).containsExactly(2L);
+        assertThat(takeFrom(second)).isEmpty();
+        finish(first);
+        assertThat(takeFrom(second)).extracting(Receipt::offset).containsExactly(0L);
+    }
+
+    @Test
+    void exactlyOneOfThePartitionsThatAreAskedAtOnceMakesALastDelivery() {
+        List<String> partitions = twoSuspectsInEachOf(70);
+        group.reportMillis = partition -> 2;
+
+        var replies = partitions.stream().map(one -> group.send(take(one))).toList();
+        group.pass(100);
+
+        assertThat(replies).allMatch(CompletableFuture::isDone);
+        assertThat(replies).filteredOn(reply -> reply.join() instanceof Reply.Entries).hasSize(1);
+    }
+
+    @Test
+    void partitionThatDoesNotAnswerDelaysLastDeliveriesForAMinute() {
+        twoSuspectsInEachOf(2);
+        group.reportMillis = partition -> Integer.MAX_VALUE;
+
+        int seconds = 0;
+        for (Reply reply = null; !(reply instanceof Reply.Entries) && seconds < 100; seconds++) {
+            CompletableFuture<Reply> sent = group.send(take("t"));
+            group.pass(1_000);
+            reply = sent.getNow(null);
+            assertThat(reply).isNotNull();
+        }
+
+        assertThat(seconds).isBetween(60, 65);
+    }
+
+    private void makeSuspects(int limit, int count) {
+        group.set(limit);
+        group.put(count, "job");
+        takeAll();
+        group.expire();
+    }
+
+    private List<Integer> roundsUntilDone() {
+        var sizes = new ArrayList<Integer>();
+        for (List<Receipt> held = takeAll(); !held.isEmpty(); held = takeAll()) {
+            sizes.add(held.size());
+            finish(held);
+        }
+        return sizes;
+    }
+
+    private List<String> twoSuspectsInEachOf(int count) {
+        group.set(2);
+        List<String> partitions = group.growTo(count);
+        for (String partition : partitions) {
+            group.segment(group.topic(partition), 1)
+                    .addAll(Collections.nCopies(2, Buffer.buffer("job")));
+            takeFrom(partition);
+        }
+        group.expire();
+        return partitions;
+    }
+
+    private static GroupCommand.Take take(String partition) {
+        return new GroupCommand.Take(partition, "g", 10, 1 << 20, OneGroup.HOLD_MILLIS, 0);
+    }
+
+    private List<Receipt> takeFrom(String partition) {
+        CompletableFuture<Reply> reply = group.send(take(partition));
+        for (int millis = 0; millis < 100 && !reply.isDone(); millis++) {
+            group.pass(1);
+        }
+        assertThat(reply).isDone();
+        return reply.join() instanceof Reply.Entries some
+                ? some.entries().stream().map(Receipt::of).toList()
+                : List.of();
     }
 
     private Receipt firstOfThreeSuspects() {

@@ -208,6 +208,33 @@ final class ShareGroupsTest {
     }
 
     @Test
+    void consumerThatClosesAtABadRecordBuriesNoneOfOtherPartitions() throws Exception {
+        walrus.setPartitions("spread", 9);
+        for (int i = 0; i < 9; i++) {
+            walrus.appendRecord("spread@" + i, TopicRecord.of(null, i == 8 ? "bad" : "good"));
+        }
+        BlockingGroup queue = walrus.group("spread", "spread");
+        queue.create(new TopicGroupOptions().setDeliveriesMax(2));
+        for (int held = 0; held < 9; ) {
+            held += queue.take(new TakeOptions().setHoldMillis(2_000).setWaitMillis(1_000)).size();
+        }
+
+        var consumer = CLUSTER.shareConsumer("spread", "spread", MODE, "explicit");
+        for (int seen = 0; seen < 9; seen++) {
+            ConsumerRecord<String, String> only = take(consumer, 1).get(0);
+            if (only.value().equals("bad")) {
+                consumer.close();
+                consumer = CLUSTER.shareConsumer("spread", "spread", MODE, "explicit");
+            } else {
+                consumer.acknowledge(only);
+                assertThat(consumer.commitSync().values()).containsOnly(Optional.empty());
+            }
+        }
+
+        await().atMost(PATIENCE).until(() -> queue.report().deadLetters() == 1);
+    }
+
+    @Test
     void durationStartsAtTheTimestampsOfTheRecords() throws Exception {
         walrus.register("mirrored");
         var producer = CLUSTER.producer();
