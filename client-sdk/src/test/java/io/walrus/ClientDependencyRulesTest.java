@@ -54,6 +54,8 @@ class ClientDependencyRulesTest {
                     .and()
                     .doNotHaveSimpleName("RunningStreams")
                     .and()
+                    .doNotHaveSimpleName("VertxShutdown")
+                    .and()
                     .doNotHaveSimpleName("Contexts")
                     .and()
                     .doNotHaveSimpleName("CallerContext")

@@ -38,9 +38,12 @@ final class StreamHook implements RunningStreams.Stream {
         this.context = context;
         this.client = client;
         this.stop = drain;
+        // Such a stream only reads, as for a table that the verticles share.
+        boolean isShared = client == null && context.deploymentID() == null;
         this.undeployHook =
                 new UndeployHook(
                         context,
+                        isShared,
                         () -> RunningStreams.isClosing(context.owner()) ? drain() : undeploy.get());
     }
 

@@ -7,8 +7,9 @@ import io.vertx.core.Future;
 import io.vertx.core.internal.CloseFuture;
 import io.vertx.core.internal.ContextInternal;
 import io.walrus.internal.RunningStreams;
-import java.util.function.Predicate;
+import io.walrus.internal.VertxShutdown;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs an action when the verticle of a context is undeployed, or, outside a verticle, when Vert.x
@@ -19,11 +20,19 @@ final class UndeployHook implements Closeable {
     private final CloseFuture verticle;
     private final Supplier<Future<?>> action;
 
+    /** Null if the action is never deferred. */
+    private final @Nullable VertxShutdown shutdown;
+
+    private volatile Runnable whenDeferred = () -> {};
+
     /**
+     * @param isShared whether other verticles may use what the action closes. If Vert.x is closing,
+     *     the action then runs only when they have stopped.
      * @param action must not block; undeploying waits for its future
      */
-    UndeployHook(Context context, Supplier<Future<?>> action) {
-        this.verticle = verticleOf(context);
+    UndeployHook(Context context, boolean isShared, Supplier<Future<?>> action) {
+        this.verticle = ((ContextInternal) context).closeFuture();
+        this.shutdown = isShared ? VertxShutdown.of(context) : null;
         this.action = action;
     }
 
@@ -34,38 +43,39 @@ final class UndeployHook implements Closeable {
      * @param client what identifies the client in its {@link StreamHook}s
      */
     static UndeployHook ofClient(Context context, Object client, Runnable close) {
-        var hook = new UndeployHook(context, () -> closeAfterStreams(context, client, close));
+        var hook = new UndeployHook(context, true, () -> closeAfterStreams(context, client, close));
+        if (context.deploymentID() == null) {
+            // Vert.x is closing what the handlers of its workers use, such as HTTP clients.
+            hook.whenDeferred =
+                    () -> RunningStreams.startDraining(stream -> client.equals(stream.client()));
+        }
         hook.register();
         return hook;
     }
 
     private static Future<?> closeAfterStreams(Context context, Object client, Runnable close) {
-        Predicate<RunningStreams.Stream> isOwn =
-                stream -> verticleOf(stream.context()).equals(verticleOf(context));
-        Predicate<RunningStreams.Stream> isDue =
-                stream ->
-                        stream.client() == null
-                                ? isOwn.test(stream)
-                                : client.equals(stream.client());
-        Future<?> closed = RunningStreams.drain(isDue).andThen(drained -> close.run());
-        // Vert.x calls the verticles' stop methods only after the hooks outside of any verticle.
-        // Those methods may ask to wait for handlers, and the verticles' own hooks do the waiting.
-        return context.deploymentID() == null && RunningStreams.has(isDue.and(isOwn.negate()))
-                ? RunningStreams.drain(isDue.and(isOwn))
-                : closed;
+        return RunningStreams.drain(
+                        stream ->
+                                stream.client() == null
+                                        ? hasEnded(stream.context(), context)
+                                        : client.equals(stream.client()))
+                .andThen(drained -> close.run());
     }
 
-    private static CloseFuture verticleOf(Context context) {
-        return ((ContextInternal) context).closeFuture();
+    private static boolean hasEnded(Context ofStream, Context ofClient) {
+        return ofStream.owner().equals(ofClient.owner()) && VertxShutdown.hasEnded(ofStream);
     }
 
-    /** Returns false if the verticle is already undeployed. */
+    /** Returns false if it is too late, because the verticle is already undeployed. */
     boolean register() {
-        return verticle.add(this);
+        return verticle.add(this) || defer();
     }
 
     void cancel() {
         verticle.remove(this);
+        if (shutdown != null) {
+            shutdown.cancel(this);
+        }
     }
 
     boolean isUndeployed() {
@@ -74,6 +84,15 @@ final class UndeployHook implements Closeable {
 
     @Override
     public void close(Completable<Void> completion) {
-        action.get().onComplete(done -> completion.succeed());
+        if (defer()) {
+            whenDeferred.run();
+            completion.succeed();
+        } else {
+            action.get().onComplete(done -> completion.succeed());
+        }
+    }
+
+    private boolean defer() {
+        return shutdown != null && shutdown.defer(this);
     }
 }

@@ -42,8 +42,9 @@ public final class RunningStreams {
         ALL.remove(stream);
     }
 
-    public static boolean has(Predicate<Stream> selected) {
-        return ALL.stream().anyMatch(selected);
+    /** Tells the selected streams to stop, and leaves alone those that start later. */
+    public static void startDraining(Predicate<Stream> selected) {
+        ALL.stream().filter(selected).toList().forEach(Stream::drain);
     }
 
     /** Drains the selected streams. If there are none, the future has already succeeded. */

@@ -12,9 +12,9 @@ import java.util.Optional;
  * A verticle that runs a node. Deploy it by the name {@code walrus:node} or by this class, and pass
  * the node's options as the deployment's JSON configuration (see {@link NodeOptions#fromJson}).
  *
- * <p>{@link WalrusNode#deployed} returns the running node. Undeploying the verticle or closing
- * Vert.x stops the node in the same way as {@link WalrusNode#stop}. The verticle can then be
- * deployed again on the same directory.
+ * <p>{@link WalrusNode#deployed} returns the running node. Undeploying the verticle stops the node
+ * in the same way as {@link WalrusNode#stop}, and so does closing Vert.x, once the other verticles
+ * have stopped. The verticle can then be deployed again on the same directory.
  */
 public final class NodeVerticle extends VerticleBase {
 
@@ -34,8 +34,17 @@ public final class NodeVerticle extends VerticleBase {
 
     @Override
     public Future<?> stop() {
-        nodes(vertx).removeIfPresent(node.options().nodeId(), new Deployed(node));
+        if (node.isVertxClosing()) {
+            // The node waits for the other verticles, and this one's parent may be among them.
+            node.stopped().onComplete(stopped -> unregister());
+            return Future.succeededFuture();
+        }
+        unregister();
         return node.stop();
+    }
+
+    private void unregister() {
+        nodes(vertx).removeIfPresent(node.options().nodeId(), new Deployed(node));
     }
 
     static Optional<WalrusNode> find(Vertx vertx, int nodeId) {

@@ -1,10 +1,13 @@
 package io.walrus.node;
 
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
+import io.walrus.internal.RunningStreams;
+import io.walrus.internal.VertxShutdown;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.ListenerAddresses;
 import io.walrus.metadata.MetadataService;
@@ -150,8 +153,9 @@ public final class WalrusNode {
      * in progress and releases its resources. This method may be called more than once; each future
      * completes when the node has stopped.
      *
-     * <p>The node stops in the same way when the verticle that started it is undeployed, or when
-     * Vert.x is closed.
+     * <p>The node stops in the same way when the verticle that started it is undeployed, before
+     * that verticle's {@code stop} method runs. When Vert.x is closed, the node keeps serving until
+     * every verticle's {@code stop} method has finished, for at most 20 seconds, and then stops.
      */
     public Future<Void> stop() {
         // Without a context: a caller that closes Vert.x next would wait for a thread that has
@@ -176,8 +180,33 @@ public final class WalrusNode {
         return wiring.storeCursors();
     }
 
-    /** Only the first caller hears of a failure. */
+    boolean isVertxClosing() {
+        return RunningStreams.isClosing(wiring.resources().vertx());
+    }
+
+    Future<Void> stopped() {
+        return stopped.future();
+    }
+
+    /**
+     * While Vert.x closes, the caller is probably a verticle's stop method. A worker verticle may
+     * block on the result, so the steps must not need its context.
+     */
     private Future<Void> stopOnce(Supplier<Future<Void>> stopping) {
+        Context caller = Vertx.currentContext();
+        if (caller == null || caller.deploymentID() == null || !isVertxClosing()) {
+            return beginStop(stopping);
+        }
+        Future<Void> ended =
+                VertxShutdown.callOutsideVerticles(
+                        wiring.resources().vertx(), () -> beginStop(stopping));
+        return caller.isEventLoopContext() && !ended.isComplete()
+                ? Future.fromCompletionStage(ended.toCompletionStage(), caller)
+                : ended;
+    }
+
+    /** Only the first caller hears of a failure. */
+    private Future<Void> beginStop(Supplier<Future<Void>> stopping) {
         Life before = life.getAndSet(Life.STOPPED);
         if (before == Life.NEW) {
             stopped.complete();
@@ -267,7 +296,8 @@ public final class WalrusNode {
      * only once.
      *
      * <p>Closing the client does not affect the node or other clients. The client is closed
-     * automatically when the verticle that requested it is undeployed, or when the node stops.
+     * automatically when the verticle that requested it is undeployed, or when the node stops. When
+     * Vert.x is closed, it stays usable for as long as the node does.
      *
      * @throws IllegalStateException if {@link #start} has not completed, or the node has stopped
      */

@@ -144,7 +144,7 @@ final class ModuleMap {
             node                    : metadata metadata.raft metadata.raft.classpath node.options node.task.logging wal
             node.LocalCluster       : node.assembly node.options node.security
             node.NodeMeters         : node.assembly node.observe.*
-            node.WalrusNode         : client metadata metadata.raft metadata.raft.classpath node.adapter.tcp node.assembly node.observe.* node.storage.* node.task wal
+            node.WalrusNode         : client internal metadata metadata.raft metadata.raft.classpath node.adapter.tcp node.assembly node.observe.* node.storage.* node.task wal
             node.command.demo       : client metadata.raft protocol report
             node.command.doctor     : internal internal.store node.observe.* node.storage.* node.task wal
             node.command.store      : cli cli.command cli.connection cli.output client internal internal.backup internal.store metadata node.operation.backup node.segment.tiering node.storage.read node.storage.remote protocol report

@@ -191,6 +191,10 @@ public final class NodeWiring {
      * @param onOutOfMemory must stop the node
      */
     public Future<Void> start(Consumer<OutOfMemoryError> onOutOfMemory) {
+        return parts.start(() -> startParts(onOutOfMemory));
+    }
+
+    private Future<Void> startParts(Consumer<OutOfMemoryError> onOutOfMemory) {
         outOfMemory.start();
         access.audit()
                 .start(
@@ -647,6 +651,7 @@ public final class NodeWiring {
                 .eventually(this::stopAudit)
                 .eventually(this::stopMetadata)
                 .eventually(() -> parts.stop(NodeParts.Stage.STORAGE))
+                .eventually(parts::unlink)
                 .andThen(stopped -> scheduler.close());
     }
 
