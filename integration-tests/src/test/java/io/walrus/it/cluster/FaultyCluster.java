@@ -50,7 +50,7 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
     private static final class Member {
         private final int clientPort;
         private final int raftPort;
-        private final TcpProxy clients;
+        private volatile TcpProxy clients;
         private final TcpProxy raft;
         private volatile NodeUnderTest process;
 
@@ -171,6 +171,14 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
     /** From its next start on, the node runs from this jar. */
     public void install(int id, Path jar) {
         jars.put(id, jar);
+    }
+
+    /** From its next start on, the node advertises another address. The former one is closed. */
+    void move(int id) throws IOException {
+        Member member = member(id);
+        TcpProxy former = member.clients;
+        member.clients = new TcpProxy(id, member.clientPort, this, this::nodeOfPort);
+        former.close();
     }
 
     /** From their next start on, nodes of the current build run without this variable. */

@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
  *   <li>{@code walrus.seed} repeats one run, and prints its trace.
  * </ul>
  */
-final class Seeds {
+public final class Seeds {
 
     static final long FIRST = Long.getLong("walrus.firstSeed", 0);
 
@@ -24,7 +24,7 @@ final class Seeds {
 
     private Seeds() {}
 
-    static LongStream of(int defaultCount) {
+    public static LongStream of(int defaultCount) {
         long count = Long.getLong("walrus.seeds", defaultCount * FACTOR);
         return ONLY.map(LongStream::of).orElseGet(() -> LongStream.range(FIRST, FIRST + count));
     }

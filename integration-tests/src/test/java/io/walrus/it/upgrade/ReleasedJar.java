@@ -27,7 +27,7 @@ import java.util.zip.ZipInputStream;
  *
  * <p>{@code -Dwalrus.released.jar.RELEASE=FILE} takes another jar instead.
  */
-final class ReleasedJar {
+public final class ReleasedJar {
 
     private static final Path MODULE =
             Path.of(System.getProperty("walrus.root", ".."), "integration-tests")
@@ -49,7 +49,7 @@ final class ReleasedJar {
     }
 
     /** Builds the jar if necessary. Threads and processes take turns, so only one builds it. */
-    static synchronized Path path(Release release) throws IOException {
+    public static synchronized Path path(Release release) throws IOException {
         String commit = release.commit();
         String given = System.getProperty("walrus.released.jar." + release.label());
         if (given != null) {
