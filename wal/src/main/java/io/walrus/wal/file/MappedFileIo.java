@@ -44,7 +44,7 @@ public final class MappedFileIo implements UnbufferedFileIo {
         try {
             synchronized (this) {
                 requireOpen();
-                MappedRegion mapped = file.map(file.size());
+                MappedRegion mapped = mapWhole(file, true);
                 replaceMapping(mapped);
                 writable = mapped;
                 handle.mapped();
@@ -105,23 +105,23 @@ public final class MappedFileIo implements UnbufferedFileIo {
         requireOpen();
         if (readable == null) {
             try (DiskFile reading = disk.openReadOnly(handle.path())) {
-                readable = mapWhole(reading);
+                readable = mapWhole(reading, false);
             }
         }
         return readable;
     }
 
     /** Another thread may trim the unused end of a finished file after its size was read. */
-    private static MappedRegion mapWhole(DiskFile file) throws IOException {
+    private static MappedRegion mapWhole(DiskFile file, boolean isWritable) throws IOException {
         long size = file.size();
         try {
-            return file.mapReadOnly(size);
+            return isWritable ? file.map(size) : file.mapReadOnly(size);
         } catch (IOException failed) {
             long trimmed = file.size();
             if (trimmed >= size) {
                 throw failed;
             }
-            return file.mapReadOnly(trimmed);
+            return isWritable ? file.map(trimmed) : file.mapReadOnly(trimmed);
         }
     }
 

@@ -295,6 +295,23 @@ final class BufferedFileIoTest {
 
     @Test
     void fileThatIsTrimmedWhileItIsMappedCanBeRead() throws IOException {
+        trimDuringTheNextMapping();
+
+        assertThat(mapped.header().get(0)).isEqualTo((byte) 'a');
+    }
+
+    /** A sync writes the mark of a full file, which another thread is trimming. */
+    @Test
+    void fileThatIsTrimmedWhileItIsMappedCanBeWritten() throws IOException {
+        trimDuringTheNextMapping();
+
+        mapped.reserve(0, 1).put(mapped.index(0), (byte) 'b');
+        mapped.commit(0, 1);
+
+        assertThat(disk.files().get(PATH)).hasSize(FRAME_BYTES).startsWith('b', 'a');
+    }
+
+    private void trimDuringTheNextMapping() throws IOException {
         append('a');
         bytes.release();
         disk.onCall(
@@ -303,7 +320,5 @@ final class BufferedFileIoTest {
                         disk.truncate(path, FRAME_BYTES);
                     }
                 });
-
-        assertThat(mapped.header().get(0)).isEqualTo((byte) 'a');
     }
 }
