@@ -71,6 +71,7 @@
     <yammer-metrics.version>2.2.0</yammer-metrics.version>
 
     <junit.version>5.14.4</junit.version>
+    <asm.version>9.9.1</asm.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <vertx.junit.version>5.0.12</vertx.junit.version>

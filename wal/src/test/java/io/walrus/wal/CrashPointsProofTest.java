@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.testing.Effort;
 import io.walrus.wal.proof.Simulation;
+import io.walrus.wal.schedule.Scheduler;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.IntPredicate;
@@ -35,6 +36,12 @@ final class CrashPointsProofTest {
                     FsyncPolicy.none(),
                     FsyncPolicy.every(Duration.ofHours(1)),
                     FsyncPolicy.window(Duration.ofHours(1)));
+
+    private enum Layout {
+        OWN_FILES,
+        SHARED_FILES,
+        DIRECT_IO
+    }
 
     static Stream<Arguments> logs() {
         return Stream.concat(Stream.of(FsyncPolicy.each()), SYNCING_LATER.stream())
@@ -72,12 +79,14 @@ final class CrashPointsProofTest {
         requireAllSurvived(
                 call -> hasTurn(call, policy, backend),
                 calls ->
-                        new Simulation.Script(policy, backend, calls, Wal::open)
-                                .sharingFiles()
-                                .cutAfter(
-                                        calls,
-                                        calls % 4 != 0,
-                                        calls % 5 == 0 ? List.of(calls % 60) : List.of()));
+                        life(
+                                policy,
+                                backend,
+                                Layout.SHARED_FILES,
+                                calls,
+                                calls,
+                                calls % 4 != 0,
+                                calls % 5 == 0 ? List.of(calls % 60) : List.of()));
     }
 
     @Test
@@ -85,10 +94,14 @@ final class CrashPointsProofTest {
         requireAllSurvived(
                 call -> hasTurn(call, Backend.MAPPED),
                 calls ->
-                        new Simulation.Script(FsyncPolicy.each(), Backend.MAPPED, calls, Wal::open)
-                                .sharingFiles()
-                                .usingDirectIo()
-                                .cutAfter(calls, calls % 4 != 0, List.of()));
+                        life(
+                                FsyncPolicy.each(),
+                                Backend.MAPPED,
+                                Layout.DIRECT_IO,
+                                calls,
+                                calls,
+                                calls % 4 != 0,
+                                List.of()));
     }
 
     /** Of each number of calls, on every core, up to one that is more than a life has. */
@@ -147,9 +160,25 @@ final class CrashPointsProofTest {
             int seed,
             boolean machineToo,
             List<Integer> openingCalls) {
+        return life(policy, backend, Layout.OWN_FILES, calls, seed, machineToo, openingCalls);
+    }
+
+    private static boolean life(
+            FsyncPolicy policy,
+            Backend backend,
+            Layout layout,
+            int calls,
+            int seed,
+            boolean machineToo,
+            List<Integer> openingCalls) {
+        // A policy is not serializable.
+        int policyIndex = SYNCING_LATER.indexOf(policy);
         try {
-            return new Simulation.Script(policy, backend, seed, Wal::open)
-                    .cutAfter(calls, machineToo, openingCalls);
+            return Scheduler.run(
+                    (long) seed * CALLS_MAX + calls,
+                    () ->
+                            script(policyIndex, backend, layout, seed)
+                                    .cutAfter(calls, machineToo, openingCalls));
         } catch (AssertionError broken) {
             throw new AssertionError(
                     "crash in call %d, openings %s, seed %d, %s: %s"
@@ -161,5 +190,16 @@ final class CrashPointsProofTest {
                                     broken.getMessage()),
                     broken);
         }
+    }
+
+    private static Simulation.Script script(
+            int policyIndex, Backend backend, Layout layout, int seed) {
+        FsyncPolicy policy = policyIndex < 0 ? FsyncPolicy.each() : SYNCING_LATER.get(policyIndex);
+        var script = new Simulation.Script(policy, backend, seed, SeededLife::open);
+        return switch (layout) {
+            case OWN_FILES -> script;
+            case SHARED_FILES -> script.sharingFiles();
+            case DIRECT_IO -> script.sharingFiles().usingDirectIo();
+        };
     }
 }

@@ -3,13 +3,10 @@ package io.walrus.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.testing.Effort;
-import io.walrus.wal.disk.Disk;
-import io.walrus.wal.proof.Simulation;
-import io.walrus.wal.sim.ChangedDisk;
+import io.walrus.wal.schedule.Scheduler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -82,24 +79,14 @@ final class SimulationProofTest {
         }
     }
 
-    /** Every third life is short of mappings: some are refused, and files are unmapped often. */
-    private static Disk diskOf(long seed, Disk disk) {
-        var random = new Random(seed);
-        return seed % 3 == 0 ? ChangedDisk.withMappings(disk, () -> random.nextInt(6), 4) : disk;
-    }
-
     private static void live(long seed) {
         try {
-            var life =
-                    new Simulation(seed, (options, disk) -> Wal.open(options, diskOf(seed, disk)));
-            // Two lives in five keep topics in shared files: all of them, or all but the first.
-            if (seed % 5 < 2 || Boolean.getBoolean("walrus.shared")) {
-                life.shareFilesAbove(seed % 4 == 0 ? 1 : 0);
-                if (seed % 7 < 3 || Boolean.getBoolean("walrus.direct")) {
-                    life.useDirectIo();
-                }
-            }
-            life.run();
+            Scheduler.run(
+                    seed,
+                    () -> {
+                        SeededLife.of(seed, disk -> {}).run();
+                        return seed;
+                    });
         } catch (AssertionError broken) {
             throw new AssertionError(
                     "replay with: mvn -q verify -pl wal -Dtest=SimulationProofTest -Dwalrus.seed="

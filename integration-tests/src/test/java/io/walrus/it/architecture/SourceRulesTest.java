@@ -66,6 +66,8 @@ class SourceRulesTest {
                     "MachineMonitor",
                     "PartitionTest",
                     "StorageOptionTest",
+                    // This replaces the engine's pauses with those of a simulated clock.
+                    "ScheduledCalls",
                     // This runs with only a release's jar on the class path.
                     "ReleasedLogWriter");
 

@@ -11,7 +11,6 @@ import io.walrus.wal.WalException;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.catalog.CatalogScan;
-import io.walrus.wal.disk.Disk;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.proof.TopicModel.Presence;
 import io.walrus.wal.sim.DiskCall;
@@ -55,7 +54,7 @@ public final class Simulation {
         DiskCall.DELETE, DiskCall.READ, DiskCall.OPEN,
     };
 
-    private final BiFunction<WalOptions, Disk, Wal> opener;
+    private final BiFunction<WalOptions, SimulatedDisk, Wal> opener;
     private final Random random;
     private final Setting setting;
     private final List<TopicModel> topics = new ArrayList<>();
@@ -75,11 +74,12 @@ public final class Simulation {
     private int sharedAbove = Integer.MAX_VALUE;
     private boolean usesDirectIo;
 
-    public Simulation(long seed, BiFunction<WalOptions, Disk, Wal> opener) {
+    public Simulation(long seed, BiFunction<WalOptions, SimulatedDisk, Wal> opener) {
         this(new Random(seed * 0x9e3779b97f4a7c15L), seed, opener);
     }
 
-    private Simulation(Random random, long seed, BiFunction<WalOptions, Disk, Wal> opener) {
+    private Simulation(
+            Random random, long seed, BiFunction<WalOptions, SimulatedDisk, Wal> opener) {
         this(
                 random,
                 seed % BIG_FILES_EVERY == 0
@@ -88,7 +88,8 @@ public final class Simulation {
                 opener);
     }
 
-    private Simulation(Random random, Setting setting, BiFunction<WalOptions, Disk, Wal> opener) {
+    private Simulation(
+            Random random, Setting setting, BiFunction<WalOptions, SimulatedDisk, Wal> opener) {
         this.opener = opener;
         this.random = random;
         this.setting = setting;
@@ -96,6 +97,7 @@ public final class Simulation {
             topics.add(new TopicModel("topic-" + i, i));
         }
         disk = new SimulatedDisk(random.nextLong());
+        disk.anonymizeLocks();
     }
 
     /** Makes topics start in shared files if there are more than this many. */
@@ -123,7 +125,7 @@ public final class Simulation {
                 FsyncPolicy policy,
                 Backend backend,
                 long seed,
-                BiFunction<WalOptions, Disk, Wal> opener) {
+                BiFunction<WalOptions, SimulatedDisk, Wal> opener) {
             simulation =
                     new Simulation(new Random(seed), Setting.scripted(policy, backend), opener);
         }
@@ -243,13 +245,15 @@ public final class Simulation {
         try {
             return life.getAsBoolean();
         } catch (RuntimeException | AssertionError broken) {
-            throw new AssertionError(
-                    broken.getMessage() + "\n  " + setting + "\n  " + wholeStory(), broken);
+            throw new AssertionError(broken.getMessage() + "\n  " + story(), broken);
         }
     }
 
-    private String wholeStory() {
-        return story.stream().map(Supplier::get).collect(Collectors.joining("\n  "));
+    /** Returns the setting, and then a line for each call with its result. */
+    public String story() {
+        return setting
+                + "\n  "
+                + story.stream().map(Supplier::get).collect(Collectors.joining("\n  "));
     }
 
     private void complete(String what) {
@@ -786,6 +790,7 @@ public final class Simulation {
         }
         assertThat(disk.openPaths()).as("files open after close of a crashed log").isEmpty();
         disk = next;
+        disk.anonymizeLocks();
         disk.heal();
     }
 

@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** What one topic has been promised, and what that allows it to hold. */
@@ -55,9 +56,9 @@ final class TopicModel {
     /** The log refuses appends to it, because of damage. */
     boolean stopped;
 
-    /** The consuming cursor, named "", and another. */
+    /** The consuming cursor, named "", and another. {@code Map.of} has a new order in each JVM. */
     final Map<String, CursorModel> cursors =
-            Map.of("", new CursorModel(), "other", new CursorModel());
+            new TreeMap<>(Map.of("", new CursorModel(), "other", new CursorModel()));
 
     /** That the topic exists survives a power cut. */
     boolean durablePresence;
