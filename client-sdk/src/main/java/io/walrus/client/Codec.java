@@ -65,10 +65,15 @@ public interface Codec<T> {
      *
      * <p>Kotlin's data classes need {@code jackson-module-kotlin}, which is used if it is present.
      *
-     * <p>The codec decodes each value that it has encoded, encodes the result again, and throws
-     * {@link IllegalArgumentException} if a field was lost or changed. It cannot check state that
+     * <p>The codec reads a value back whenever it meets a class for the first time in a field, and
+     * throws {@link IllegalArgumentException} if that fails or loses a field. A setter or a
+     * deserializer may change a value. A class that can lose a field, such as one with a getter
+     * whose field Jackson cannot set, is checked in every value. The codec cannot check state that
      * Jackson does not write. A Java class that only lacks a constructor for Jackson is written
-     * with a warning. Decoding throws for an object that has only unknown fields.
+     * with a warning.
+     *
+     * <p>Decoding throws if the outermost object, or an element of an outermost collection, has
+     * only unknown fields.
      *
      * @throws IllegalStateException if the application does not have Jackson Databind
      */

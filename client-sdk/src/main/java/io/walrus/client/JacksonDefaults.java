@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.BeanProperty;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.Module;
@@ -25,8 +26,10 @@ import com.fasterxml.jackson.databind.ser.BasicSerializerFactory;
 import com.fasterxml.jackson.databind.ser.ContextualSerializer;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.databind.util.LRUMap;
+import com.fasterxml.jackson.databind.util.LookupCache;
 import io.vertx.core.json.jackson.DatabindCodec;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.time.LocalDate;
@@ -39,8 +42,11 @@ import java.time.ZonedDateTime;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.WeakHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +64,7 @@ final class JacksonDefaults {
             "com.fasterxml.jackson.datatype.jsr310.JavaTimeModule";
     private static final String OPTIONAL_MODULE = "com.fasterxml.jackson.datatype.jdk8.Jdk8Module";
     private static final String KOTLIN_MODULE = "com.fasterxml.jackson.module.kotlin.KotlinModule";
-    private static final int TYPES_MAX = 1_000;
+    private static final int CACHED_TYPES_MAX = 200;
 
     /** The module writes these as numbers by default, which loses their offsets and zones. */
     private static final List<Class<?>> TIME_TYPES =
@@ -74,49 +80,94 @@ final class JacksonDefaults {
 
     /**
      * Each type gets a copy when it is first used. Some settings, such as mix-ins, change without a
-     * trace, and Jackson applies those only to the types that it has not used yet.
+     * trace, and Jackson applies those only to the types that it has not used yet. The codecs of a
+     * type share its copy, which lives only as long as they do.
      */
-    private static final LRUMap<Type, Copy> COPIES = new LRUMap<>(16, TYPES_MAX);
-
-    /** The settings are those parts of the original that are replaced when it is configured. */
-    private record Copy(List<Object> settings, Mappers mappers) {}
+    private static final Map<Type, WeakReference<Mappers>> COPIES =
+            Collections.synchronizedMap(new WeakHashMap<>());
 
     /**
-     * The mappers of a codec.
+     * The mappers for one type, and what they have shown about its classes.
      *
+     * @param type is kept because it is the weak key of a copy
+     * @param settings see {@link #settingsOf}
      * @param kotlin the plain mapper with Kotlin's module, if that could be added. It renames and
      *     reorders fields, so it writes only the values that the plain mapper would damage.
      * @param skipsUnasked whether they skip unknown fields although the application's mapper does
      *     not
      */
-    record Mappers(ObjectMapper plain, @Nullable ObjectMapper kotlin, boolean skipsUnasked) {
+    record Mappers(
+            Type type,
+            JavaType declared,
+            List<Object> settings,
+            ObjectMapper plain,
+            @Nullable ObjectMapper kotlin,
+            boolean skipsUnasked,
+            JacksonVerdicts verdicts) {
+
+        Mappers(
+                Type type,
+                List<Object> settings,
+                ObjectMapper plain,
+                @Nullable ObjectMapper kotlin,
+                boolean skipsUnasked) {
+            this(
+                    type,
+                    plain.constructType(type),
+                    settings,
+                    plain,
+                    kotlin,
+                    skipsUnasked,
+                    new JacksonVerdicts());
+        }
 
         ObjectMapper best() {
             return kotlin != null ? kotlin : plain;
+        }
+
+        JacksonProperties propertiesOf(Class<?> owner) {
+            return verdicts.propertiesOf(owner, first -> JacksonProperties.of(this, first));
         }
     }
 
     private JacksonDefaults() {}
 
-    static Mappers mappersFor(Type type) {
-        ObjectMapper original = DatabindCodec.mapper();
-        List<Object> settings =
-                List.of(
-                        original.getSerializationConfig(),
-                        original.getDeserializationConfig(),
-                        original.getSerializerFactory(),
-                        original.getDeserializationContext(),
-                        original.getFactory().getGeneratorFeatures(),
-                        original.getFactory().getParserFeatures());
-        Copy copy = COPIES.get(type);
+    /**
+     * Returns the mappers for the current settings of the given mapper, or else of Vert.x's.
+     *
+     * @param previous what the same codec got before
+     */
+    static Mappers mappersFor(Type type, @Nullable ObjectMapper given, @Nullable Mappers previous) {
+        ObjectMapper original = given != null ? given : DatabindCodec.mapper();
+        List<Object> settings = settingsOf(original);
+        if (previous != null && previous.settings().equals(settings)) {
+            return previous;
+        }
+        if (given != null) {
+            return new Mappers(type, settings, given, null, false);
+        }
+        WeakReference<Mappers> shared = COPIES.get(type);
+        Mappers copy = shared != null ? shared.get() : null;
         if (copy == null || !copy.settings().equals(settings)) {
             ObjectMapper plain = extend(original.copy(), original);
             boolean isStrict =
                     original.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-            copy = new Copy(settings, new Mappers(plain, withKotlin(original), isStrict));
-            COPIES.put(type, copy);
+            copy = new Mappers(type, settings, plain, withKotlin(original), isStrict);
+            COPIES.remove(type);
+            COPIES.put(type, new WeakReference<>(copy));
         }
-        return copy.mappers();
+        return copy;
+    }
+
+    /** Returns those parts of a mapper that are replaced when it is configured. */
+    private static List<Object> settingsOf(ObjectMapper mapper) {
+        return List.of(
+                mapper.getSerializationConfig(),
+                mapper.getDeserializationConfig(),
+                mapper.getSerializerFactory(),
+                mapper.getDeserializationContext(),
+                mapper.getFactory().getGeneratorFeatures(),
+                mapper.getFactory().getParserFeatures());
     }
 
     static boolean isKotlin(Class<?> type) {
@@ -139,6 +190,9 @@ final class JacksonDefaults {
     }
 
     private static ObjectMapper extend(ObjectMapper copy, ObjectMapper original) {
+        // The original's cache of types is global, and would keep their class loaders alive.
+        LookupCache<Object, JavaType> types = new LRUMap<>(16, CACHED_TYPES_MAX);
+        copy.setTypeFactory(copy.getTypeFactory().withCache(types));
         copy.disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
         copy.registerModule(
                 new SimpleModule("walrus-records").setDeserializerModifier(new RecordHelpers()));
@@ -161,8 +215,10 @@ final class JacksonDefaults {
         try {
             mapper.registerModule(
                     Class.forName(module).asSubclass(Module.class).getConstructor().newInstance());
-        } catch (ReflectiveOperationException | LinkageError unavailable) {
-            // Jackson names the missing dependency if a value needs it.
+        } catch (ReflectiveOperationException | LinkageError | IllegalStateException unavailable) {
+            // Kotlin's module refuses a mapper that does not use annotations. Jackson names a
+            // missing
+            // dependency if a value needs it.
             return false;
         }
         return mapper.getRegisteredModuleIds().size() > before;

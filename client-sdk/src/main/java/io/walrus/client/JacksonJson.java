@@ -12,65 +12,77 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
 import com.fasterxml.jackson.databind.deser.ValueInstantiator;
-import com.fasterxml.jackson.databind.type.TypeFactory;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.JacksonDefaults.Mappers;
+import io.walrus.client.JacksonProperties.Kind;
+import io.walrus.client.JacksonVerdicts.OpenPairs;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
+import java.util.Arrays;
 import java.util.HashSet;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** The JSON codec. Only the classes named after Jackson may use Databind, which is optional. */
+/**
+ * The JSON codec. Only the classes named after Jackson may use Databind, which is optional.
+ *
+ * <p>A value is read back only if it has a class in a field where that class has no verdict yet. A
+ * class that could lose a field never gets one, so that its harmless values are still accepted.
+ */
 final class JacksonJson<T> implements Codec<T> {
 
     private static final String KOTLIN_ADVICE =
-            "for a Kotlin class, add the dependency com.fasterxml.jackson.module:jackson-module-kotlin, and register it if you pass your own mapper";
+            "for a Kotlin class, add the dependency com.fasterxml.jackson.module:jackson-module-kotlin, keep USE_ANNOTATIONS enabled, and register the module if you pass your own mapper";
+
+    private static final byte[] NULL = {'n', 'u', 'l', 'l'};
 
     /** Each mapper resolves this itself, because its modules can change what a type means. */
     private final Type type;
 
-    private final JavaType declared;
-
-    /** Its readers and writers are not kept, because the application may configure it later. */
     private final @Nullable ObjectMapper given;
-
-    private final Map<Class<?>, JacksonProperties> properties = new ConcurrentHashMap<>();
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
+    /** Replaced when the application has configured its mapper again. */
+    private volatile @Nullable Mappers latest;
+
     JacksonJson(Type type, @Nullable ObjectCodec mapper) {
-        if (mapper != null && !(mapper instanceof ObjectMapper)) {
+        // The class literal makes this fail at once if Databind is missing.
+        if (!ObjectMapper.class.isInstance(mapper) && mapper != null) {
             throw new IllegalArgumentException(
                     "expected an ObjectMapper, got a " + mapper.getClass().getName());
         }
-        this.type = type;
-        this.declared = TypeFactory.defaultInstance().constructType(type);
+        this.type = Objects.requireNonNull(type, "type");
         this.given = (ObjectMapper) mapper;
     }
 
     @Override
     public Buffer encode(T value) {
         Mappers mappers = mappers();
+        OpenPairs pairs = mappers.verdicts().new OpenPairs();
         try {
-            return encodeWith(mappers.plain(), mappers, value);
+            byte[] json = writeWatched(mappers, value, pairs);
+            if (pairs.needCheck() || Arrays.equals(json, NULL)) {
+                new Reading(mappers).check(value, json, pairs);
+            }
+            return Buffer.buffer(json);
         } catch (IllegalArgumentException refused) {
             if (mappers.kotlin() == null) {
                 throw refused;
             }
-            return encodeWith(mappers.kotlin(), mappers, value);
+            byte[] json = write(mappers, mappers.kotlin(), value);
+            new Reading(mappers).check(value, json, mappers.verdicts().new OpenPairs());
+            return Buffer.buffer(json);
         }
     }
 
     @Override
     public T decode(Buffer bytes) {
-        Mappers mappers = mappers();
-        var reading = new Reading(mappers);
+        var reading = new Reading(mappers());
         try {
             byte[] json = bytes.getBytes();
             T value = reading.read(json);
@@ -85,58 +97,38 @@ final class JacksonJson<T> implements Codec<T> {
         }
     }
 
-    private Buffer encodeWith(ObjectMapper mapper, Mappers mappers, T value) {
-        byte[] json = write(mapper, value);
-        // Only Kotlin's module sees every property of a Kotlin class.
-        byte[] complete = mapper.equals(mappers.best()) ? json : write(mappers.best(), value);
-        var reading = new Reading(mappers);
+    private byte[] writeWatched(Mappers mappers, T value, OpenPairs pairs) {
         try {
-            reading.requireSame(value, complete, reading.read(json));
-        } catch (IOException failure) {
-            if (!reading.isWriteOnly()) {
-                throw reading.refusal(reasonOf(failure), failure);
-            }
-            warnOfWriteOnlyType(failure);
+            return JacksonWatcher.write(writer(mappers, mappers.plain()), value, pairs);
+        } catch (IOException | RuntimeException unwatchable) {
+            // A serializer may insist on the generator of its own format.
+            return write(mappers, mappers.plain(), value);
         }
-        return Buffer.buffer(json);
     }
 
-    private byte[] write(ObjectMapper mapper, T value) {
+    private byte[] write(Mappers mappers, ObjectMapper mapper, T value) {
         try {
-            return writer(mapper).writeValueAsBytes(value);
+            return writer(mappers, mapper).writeValueAsBytes(value);
         } catch (IOException failure) {
             throw new IllegalArgumentException(
                     "cannot encode %s as JSON: %s"
-                            .formatted(declared.toCanonical(), failure.getMessage()),
+                            .formatted(mappers.declared().toCanonical(), failure.getMessage()),
                     failure);
         }
     }
 
-    private void warnOfWriteOnlyType(IOException failure) {
-        if (!hasWarned.getAndSet(true)) {
-            PullLoop.LOGGER.log(
-                    Level.WARNING,
-                    "Codec.json writes {0}, but a reader of that type will fail until you use a record or add @JsonCreator: {1}",
-                    declared.toCanonical(),
-                    reasonOf(failure));
-        }
-    }
-
-    private boolean isReducedToSuperclass(T value, Object read) {
-        return declared.hasRawClass(read.getClass())
-                && !declared.hasRawClass(value.getClass())
-                && !declared.isContainerType()
-                && !value.getClass().isAnonymousClass()
-                && !read.equals(value);
-    }
-
     private Mappers mappers() {
-        return given != null ? new Mappers(given, null, false) : JacksonDefaults.mappersFor(type);
+        Mappers previous = latest;
+        Mappers current = JacksonDefaults.mappersFor(type, given, previous);
+        if (previous == null || !previous.settings().equals(current.settings())) {
+            latest = current;
+        }
+        return current;
     }
 
-    private ObjectWriter writer(ObjectMapper mapper) {
+    private ObjectWriter writer(Mappers mappers, ObjectMapper mapper) {
         // Without the declared type, the elements of a collection would lose their type ids.
-        return declared.hasGenericTypes()
+        return mappers.declared().hasGenericTypes()
                 ? mapper.writerFor(mapper.constructType(type))
                 : mapper.writer();
     }
@@ -157,18 +149,21 @@ final class JacksonJson<T> implements Codec<T> {
     private final class Reading extends DeserializationProblemHandler {
 
         private final Mappers mappers;
+        private final JavaType declared;
 
         // These are the skipped fields that a class does not have, and those that it cannot set.
         private final Set<String> unknown = new HashSet<>();
         private final Set<String> misnamed = new HashSet<>();
 
         /** The class that had the last problem. */
-        private Class<?> suspect = declared.getRawClass();
+        private Class<?> suspect;
 
         private boolean lacksConstructor;
 
         Reading(Mappers mappers) {
             this.mappers = mappers;
+            this.declared = mappers.declared();
+            this.suspect = declared.getRawClass();
         }
 
         T read(byte[] json) throws IOException {
@@ -192,43 +187,58 @@ final class JacksonJson<T> implements Codec<T> {
             }
         }
 
-        void requireSame(T value, byte[] json, @Nullable T copy) {
+        /** Throws unless a value can be read back, and gives its classes their verdicts. */
+        void check(T value, byte[] json, OpenPairs pairs) {
+            T copy;
+            try {
+                copy = read(json);
+            } catch (IOException failure) {
+                acceptAsWriteOnly(failure);
+                pairs.markWriteOnly(suspect);
+                return;
+            }
             if (copy == null) {
                 throw refusal("it would be read as null", null);
             }
             if (isReducedToSuperclass(value, copy)) {
-                throw refusal(
-                        "a %s would be read as its superclass"
-                                .formatted(value.getClass().getName()),
-                        null);
+                String name = value.getClass().getName();
+                throw refusal("a %s would be read as its superclass".formatted(name), null);
             }
-            Optional<String> changed;
+            Optional<String> lost;
             try {
-                changed = losses().changedField(value, json, copy);
-            } catch (IOException failure) {
+                var doubtful = new HashSet<Class<?>>();
+                lost = losses().lostField(value, copy, unknown, doubtful);
+                pairs.markReadable(concrete -> !doubtful.contains(concrete));
+            } catch (IOException | RuntimeException failure) {
                 // A getter of the copy may need a transient field, so only a skipped field counts.
-                changed = misnamed.stream().findAny().or(() -> unknown.stream().findAny());
+                lost = misnamed.stream().findAny().or(() -> unknown.stream().findAny());
             }
-            if (changed.isPresent()) {
-                String what =
-                        changed.get().isEmpty() ? "the value" : "the field '" + changed.get() + "'";
-                throw refusal(what + " would be lost or changed", null);
+            if (lost.isPresent()) {
+                throw refusal("the field '%s' would be lost".formatted(lost.get()), null);
             }
+        }
+
+        private boolean isReducedToSuperclass(T value, Object read) {
+            return declared.hasRawClass(read.getClass())
+                    && !declared.hasRawClass(value.getClass())
+                    && !declared.isContainerType()
+                    && !value.getClass().isAnonymousClass()
+                    && !read.equals(value);
         }
 
         /** The JSON may come from a writer that has not checked it, or that has another type. */
         void requireWritten(byte[] json, T value) throws IOException {
-            if (unknown.isEmpty() && misnamed.isEmpty()) {
-                return;
-            }
-            Optional<String> dropped = losses().droppedField(json, value, misnamed);
+            Optional<String> dropped =
+                    misnamed.isEmpty()
+                            ? Optional.empty()
+                            : losses().droppedField(json, value, misnamed);
             if (dropped.isPresent()) {
                 throw new IOException(
                         "%s writes the field '%s' but cannot read it; add a setter, or give its field that name with @JsonProperty"
                                 .formatted(declared.toCanonical(), dropped.get()));
             }
             Optional<String> foreign =
-                    mappers.skipsUnasked()
+                    mappers.skipsUnasked() && !unknown.isEmpty()
                             ? losses().foreignObject(json, value, unknown)
                             : Optional.empty();
             if (foreign.isPresent()) {
@@ -239,11 +249,20 @@ final class JacksonJson<T> implements Codec<T> {
         }
 
         /** The JSON is complete, so another type can read it, and this one fails loudly. */
-        boolean isWriteOnly() {
-            return given == null
-                    && lacksConstructor
-                    && !Modifier.isAbstract(suspect.getModifiers())
-                    && !JacksonDefaults.isKotlin(suspect);
+        private void acceptAsWriteOnly(IOException failure) {
+            if (given != null
+                    || !lacksConstructor
+                    || Modifier.isAbstract(suspect.getModifiers())
+                    || JacksonDefaults.isKotlin(suspect)) {
+                throw refusal(reasonOf(failure), failure);
+            }
+            if (!hasWarned.getAndSet(true)) {
+                PullLoop.LOGGER.log(
+                        Level.WARNING,
+                        "Codec.json writes {0}, but a reader of that type will fail until you use a record or add @JsonCreator: {1}",
+                        declared.toCanonical(),
+                        reasonOf(failure));
+            }
         }
 
         boolean lacksKotlinModule() {
@@ -270,11 +289,11 @@ final class JacksonJson<T> implements Codec<T> {
                 Object owner,
                 String name) {
             Class<?> ownerType = owner instanceof Class<?> named ? named : owner.getClass();
-            JacksonProperties known = propertiesOf(ownerType);
-            if (known.misnamed().contains(name)) {
+            Kind kind = mappers.propertiesOf(ownerType).kinds().get(name);
+            if (kind == Kind.MISNAMED) {
                 misnamed.add(name);
                 suspect = ownerType;
-            } else if (!known.written().contains(name)) {
+            } else if (kind == null) {
                 unknown.add(name);
             }
             return false;
@@ -293,12 +312,7 @@ final class JacksonJson<T> implements Codec<T> {
         }
 
         private JacksonLosses losses() {
-            return new JacksonLosses(mappers.best(), writer(mappers.best()), this::propertiesOf);
-        }
-
-        private JacksonProperties propertiesOf(Class<?> owner) {
-            return properties.computeIfAbsent(
-                    owner, first -> JacksonProperties.of(mappers.best(), first));
+            return new JacksonLosses(mappers, writer(mappers, mappers.best()));
         }
     }
 }

@@ -1,116 +1,171 @@
 package io.walrus.client;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.SerializableString;
-import com.fasterxml.jackson.core.util.JsonGeneratorDelegate;
+import static java.util.stream.Collectors.toSet;
+
+import com.fasterxml.jackson.core.JsonStreamContext;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectWriter;
-import java.io.ByteArrayOutputStream;
+import io.walrus.client.JacksonDefaults.Mappers;
+import io.walrus.client.JacksonProperties.Kind;
 import java.io.IOException;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /**
- * Finds what reading has lost, by encoding the result again and comparing the documents. Equality
- * cannot show that, because many classes have none or compare only an id.
+ * Finds what reading has lost, by encoding the result again. Only the fields that a class cannot
+ * restore are compared, so a setter or a deserializer may change the others.
  */
-record JacksonLosses(
-        ObjectMapper mapper,
-        ObjectWriter writer,
-        Function<Class<?>, JacksonProperties> properties) {
+record JacksonLosses(Mappers mappers, ObjectWriter writer) {
 
-    /** Returns the path of a field that differs between a value, with its JSON, and its copy. */
-    Optional<String> changedField(Object value, byte[] json, Object copy) throws IOException {
-        byte[] again = writer.writeValueAsBytes(copy);
-        if (Arrays.equals(json, again)) {
-            return Optional.empty();
+    private static final String FOREIGN =
+            "expected an object with any of the fields %s, got one with %s";
+
+    /** A document, with the classes of its objects by the field names that lead to them. */
+    private record Outline(JsonNode tree, Map<List<String>, Set<Class<?>>> classes) {
+
+        /** Ignores the order, and whether something is absent, null or empty. */
+        List<String> valuesAt(List<String> path) {
+            Stream<JsonNode> nodes = Stream.of(tree);
+            for (String name : path) {
+                nodes = nodes.flatMap(JacksonLosses::elementsOf).map(node -> node.path(name));
+            }
+            return nodes.flatMap(JacksonLosses::leavesOf).sorted().toList();
         }
-        JsonLeaves written = leavesOf(json);
-        Set<List<String>> changed = written.differencesFrom(leavesOf(again));
-        if (changed.isEmpty()) {
-            return Optional.empty();
+
+        boolean differsAt(List<String> path, Outline other) {
+            return !valuesAt(path).equals(other.valuesAt(path));
         }
+    }
+
+    /**
+     * Returns the path of a field that a value has and its copy has not.
+     *
+     * @param skipped the fields that reading the copy has skipped
+     * @param doubtful gets the classes that could lose a field of another value
+     */
+    Optional<String> lostField(
+            Object value, Object copy, Set<String> skipped, Set<Class<?>> doubtful)
+            throws IOException {
         Outline before = outline(value);
         Outline after = outline(copy);
-        // Whatever depends on a clock or on chance also differs between two encodings of one value.
-        changed.removeAll(written.differencesFrom(leavesOf(before.json)));
-        return changed.stream()
-                .filter(path -> !before.exempts(path, after) && !after.exempts(path, before))
-                .map(path -> String.join(".", path))
-                .findFirst();
-    }
-
-    /** Returns the path of one of the skipped fields whose stored value the result lacks. */
-    Optional<String> droppedField(byte[] stored, Object read, Set<String> skipped)
-            throws IOException {
-        if (skipped.isEmpty()) {
-            return Optional.empty();
-        }
-        return leavesOf(stored).missingIn(leavesOf(writer.writeValueAsBytes(read))).stream()
-                .filter(path -> !Collections.disjoint(path, skipped))
-                .map(path -> String.join(".", path))
-                .findFirst();
-    }
-
-    /** Describes a stored object, at any depth, that has none of the fields of its type. */
-    Optional<String> foreignObject(byte[] stored, Object read, Set<String> unknown)
-            throws IOException {
-        if (unknown.isEmpty()) {
-            return Optional.empty();
-        }
-        JsonNode tree = treeOf(stored);
-        return hasObjectOfOnly(unknown, tree)
-                ? foreignObjectIn(tree, treeOf(writer.writeValueAsBytes(read)), unknown)
-                : Optional.empty();
-    }
-
-    private static boolean hasObjectOfOnly(Set<String> names, JsonNode tree) {
-        for (JsonNode child : tree) {
-            if (hasObjectOfOnly(names, child)) {
-                return true;
+        var lost = new ArrayList<List<String>>();
+        // An object that was read as a map has kept all its fields.
+        before.classes.keySet().retainAll(after.classes.keySet());
+        for (var objects : before.classes.entrySet()) {
+            List<String> path = objects.getKey();
+            for (Class<?> type : objects.getValue()) {
+                JacksonProperties own = mappers.propertiesOf(type);
+                Set<Class<?>> readAs = after.classes.getOrDefault(path, Set.of());
+                List<String> atRisk =
+                        own.stored()
+                                .filter(
+                                        name ->
+                                                skipped.contains(name)
+                                                        || !restores(readAs, type, name))
+                                .toList();
+                if (!atRisk.isEmpty()) {
+                    doubtful.add(type);
+                    lost.addAll(lostAmong(atRisk, own, path, before, after));
+                }
             }
         }
-        return isObjectOfOnly(names, tree);
+        // Whatever depends on a clock or on chance also differs between two encodings of one value.
+        Outline again = lost.isEmpty() ? before : outline(value);
+        return lost.stream()
+                .filter(path -> !before.differsAt(path, again))
+                .map(path -> String.join(".", path))
+                .findFirst();
     }
 
-    private static boolean isObjectOfOnly(Set<String> names, JsonNode node) {
-        return node.isObject() && !node.isEmpty() && names.containsAll(namesOf(node));
+    private boolean restores(Set<Class<?>> readAs, Class<?> written, String name) {
+        return (readAs.contains(written) ? Stream.of(written) : readAs.stream())
+                .anyMatch(type -> mappers.propertiesOf(type).kinds().get(name) == Kind.READABLE);
     }
 
-    private static Optional<String> foreignObjectIn(
-            JsonNode stored, JsonNode read, Set<String> unknown) {
-        Set<String> found = namesOf(stored);
-        Set<String> expected = namesOf(read);
-        if (isObjectOfOnly(unknown, stored)
-                && !expected.isEmpty()
-                && Collections.disjoint(found, expected)) {
-            return Optional.of(
-                    "expected an object with any of the fields %s, got one with %s"
-                            .formatted(expected, found));
+    private static List<List<String>> lostAmong(
+            List<String> atRisk,
+            JacksonProperties own,
+            List<String> owner,
+            Outline before,
+            Outline after) {
+        List<String> changed =
+                own.stored().filter(name -> before.differsAt(append(owner, name), after)).toList();
+        // An uncertain getter may merely follow a field that a setter has changed.
+        boolean mayFollowSetter =
+                changed.stream().anyMatch(name -> own.kinds().get(name) != Kind.UNCERTAIN);
+        var lost = new ArrayList<List<String>>();
+        for (String name : changed) {
+            List<String> path = append(owner, name);
+            Kind kind = own.kinds().get(name);
+            boolean isNormalized =
+                    kind == Kind.OMITS_DEFAULT
+                            ? before.valuesAt(path).size() == after.valuesAt(path).size()
+                            : kind == Kind.UNCERTAIN && mayFollowSetter;
+            if (atRisk.contains(name) && !isNormalized) {
+                lost.add(path);
+            }
         }
-        var children =
-                stored.isArray()
-                        ? IntStream.range(0, stored.size())
-                                .mapToObj(
-                                        i -> foreignObjectIn(stored.path(i), read.path(i), unknown))
-                        : found.stream()
-                                .map(
-                                        name ->
-                                                foreignObjectIn(
-                                                        stored.path(name),
-                                                        read.path(name),
-                                                        unknown));
-        return children.flatMap(Optional::stream).findFirst();
+        return lost;
+    }
+
+    /** Returns one of the skipped fields whose stored value the result lacks. */
+    Optional<String> droppedField(byte[] stored, Object read, Set<String> skipped)
+            throws IOException {
+        JsonNode before = treeOf(stored);
+        JsonNode after = treeOf(writer.writeValueAsBytes(read));
+        return skipped.stream()
+                .filter(name -> !valuesOf(name, after).containsAll(valuesOf(name, before)))
+                .findFirst();
+    }
+
+    private static Set<String> valuesOf(String name, JsonNode tree) {
+        return tree.findValues(name).stream().flatMap(JacksonLosses::leavesOf).collect(toSet());
+    }
+
+    /**
+     * Describes an outermost object that has none of the fields of its type. A nested one may have
+     * only new fields, since its owner shows that the document has the expected type.
+     */
+    Optional<String> foreignObject(byte[] stored, Object read, Set<String> unknown)
+            throws IOException {
+        List<Set<String>> found = outermost(stored);
+        Predicate<Set<String>> isUnknown = names -> !names.isEmpty() && unknown.containsAll(names);
+        List<Set<String>> again =
+                found.stream().anyMatch(isUnknown)
+                        ? outermost(writer.writeValueAsBytes(read))
+                        : List.of();
+        return IntStream.range(0, Math.min(found.size(), again.size()))
+                .filter(i -> isUnknown.test(found.get(i)) && !again.get(i).isEmpty())
+                .filter(i -> Collections.disjoint(found.get(i), again.get(i)))
+                .mapToObj(i -> FOREIGN.formatted(again.get(i), found.get(i)))
+                .findFirst();
+    }
+
+    /** Returns the field names of each outermost object. */
+    private List<Set<String>> outermost(byte[] json) throws IOException {
+        Stream<JsonNode> nodes = Stream.of(treeOf(json));
+        if (mappers.best().isEnabled(DeserializationFeature.UNWRAP_ROOT_VALUE)) {
+            nodes = nodes.flatMap(JacksonLosses::childrenOf);
+        }
+        for (JavaType type = mappers.declared();
+                type.isContainerType();
+                type = type.getContentType()) {
+            nodes = nodes.flatMap(JacksonLosses::childrenOf);
+        }
+        return nodes.map(JacksonLosses::namesOf).toList();
     }
 
     private static Set<String> namesOf(JsonNode node) {
@@ -119,76 +174,47 @@ record JacksonLosses(
         return names;
     }
 
-    private JsonNode treeOf(byte[] json) throws IOException {
-        return mapper.reader().withRootName("").readTree(json);
+    private static Stream<JsonNode> childrenOf(JsonNode node) {
+        return StreamSupport.stream(node.spliterator(), false);
     }
 
-    private JsonLeaves leavesOf(byte[] json) throws IOException {
-        return new JsonLeaves(mapper.createParser(json));
+    private static Stream<JsonNode> elementsOf(JsonNode node) {
+        return node.isArray()
+                ? childrenOf(node).flatMap(JacksonLosses::elementsOf)
+                : Stream.of(node);
+    }
+
+    private static Stream<String> leavesOf(JsonNode node) {
+        return node.isContainerNode()
+                ? childrenOf(node).flatMap(JacksonLosses::leavesOf)
+                : Stream.of(node.asText("")).filter(text -> !text.isEmpty());
+    }
+
+    private JsonNode treeOf(byte[] json) throws IOException {
+        return mappers.best().reader().withRootName("").readTree(json);
     }
 
     private Outline outline(Object value) throws IOException {
-        var json = new ByteArrayOutputStream();
-        var outline = new Outline(writer.createGenerator(json));
-        try (outline) {
-            writer.writeValue(outline, value);
-        }
-        outline.json = json.toByteArray();
-        return outline;
+        var classes = new LinkedHashMap<List<String>, Set<Class<?>>>();
+        byte[] json =
+                JacksonWatcher.write(
+                        writer,
+                        value,
+                        (type, place) -> {
+                            if (JacksonWatcher.isBean(type)) {
+                                classes.computeIfAbsent(pathOf(place), first -> new HashSet<>())
+                                        .add(type);
+                            }
+                        });
+        return new Outline(treeOf(json), classes);
     }
 
-    /** Notes which classes write the objects of a document, and where their exempt fields are. */
-    private final class Outline extends JsonGeneratorDelegate {
+    private static List<String> pathOf(JsonStreamContext place) {
+        List<String> outer = place.inRoot() ? List.of() : pathOf(place.getParent());
+        return place.inObject() ? append(outer, place.getCurrentName()) : outer;
+    }
 
-        private final Map<List<String>, Set<Class<?>>> classes = new HashMap<>();
-        private final Map<List<String>, Boolean> isExempt = new HashMap<>();
-        private final Set<List<String>> maps = new HashSet<>();
-        private byte[] json = {};
-
-        Outline(JsonGenerator target) {
-            super(target, false);
-        }
-
-        @Override
-        public void writeFieldName(SerializableString name) throws IOException {
-            super.writeFieldName(name);
-            Object owner = currentValue();
-            if (owner != null && !(owner instanceof Map)) {
-                List<String> path = JsonLeaves.pathOf(getOutputContext());
-                Class<?> type = owner.getClass();
-                classes.computeIfAbsent(path.subList(0, path.size() - 1), first -> new HashSet<>())
-                        .add(type);
-                isExempt.merge(
-                        path,
-                        properties.apply(type).exempt().contains(name.getValue()),
-                        Boolean::logicalAnd);
-            }
-        }
-
-        @Override
-        public void writeFieldName(String name) throws IOException {
-            super.writeFieldName(name);
-            if (currentValue() instanceof Map) {
-                maps.add(JsonLeaves.pathOf(getOutputContext().getParent()));
-            }
-        }
-
-        /**
-         * An object that was read as a map has kept all fields. A computed field does count if its
-         * object was read as another class.
-         */
-        boolean exempts(List<String> path, Outline other) {
-            for (int depth = 0; depth < path.size(); depth++) {
-                List<String> owner = path.subList(0, depth);
-                Set<Class<?>> others = other.classes.get(owner);
-                if (others == null && classes.containsKey(owner) && other.maps.contains(owner)) {
-                    return true;
-                }
-                if (isExempt.getOrDefault(path.subList(0, depth + 1), false)) {
-                    return others == null || others.equals(classes.get(owner));
-                }
-            }
-            return false;
-        }
+    private static List<String> append(List<String> path, String name) {
+        return Stream.concat(path.stream(), Stream.of(name)).toList();
     }
 }

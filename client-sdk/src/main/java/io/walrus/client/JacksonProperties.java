@@ -1,61 +1,94 @@
 package io.walrus.client;
 
-import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.introspect.AnnotatedField;
-import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
+import io.walrus.client.JacksonDefaults.Mappers;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/**
- * The names of the JSON properties of a class, by what a difference in them means.
- *
- * @param written all properties that the class writes
- * @param exempt those that need not read back as they were written, because they are computed,
- *     declared as read-only, or have a representation of their own
- * @param misnamed those whose field Jackson does not find, such as {@code isBlocked} for "blocked"
- */
-record JacksonProperties(Set<String> written, Set<String> exempt, Set<String> misnamed) {
+/** The JSON properties that a class writes, by what reading does to them. */
+record JacksonProperties(Map<String, Kind> kinds) {
 
-    static JacksonProperties of(ObjectMapper mapper, Class<?> type) {
-        List<BeanPropertyDefinition> properties =
-                mapper.getSerializationConfig()
-                        .introspect(mapper.constructType(type))
-                        .findProperties();
-        DeserializationConfig config = mapper.getDeserializationConfig();
-        BeanDescription reading = config.introspect(mapper.constructType(type));
-        Set<String> fields = fieldsOf(reading);
-        Set<String> unmapped = new HashSet<>(fields);
-        properties.forEach(property -> unmapped.remove(fieldNameOf(property)));
-        reading.findProperties().forEach(property -> unmapped.remove(fieldNameOf(property)));
-        Set<String> ignored = ignoredBy(config, reading);
-        unmapped.removeAll(ignored);
-
-        var names = new JacksonProperties(new HashSet<>(), new HashSet<>(), new HashSet<>());
-        for (BeanPropertyDefinition property : properties) {
-            String name = property.getName();
-            names.written.add(name);
-            // A getter may return any field that Jackson does not know.
-            boolean isComputed = unmapped.isEmpty() && !fields.contains(fieldNameOf(property));
-            if (isComputed || ignored.contains(name) || hasOwnForm(mapper, property)) {
-                names.exempt.add(name);
-            } else if (unmapped.stream().anyMatch(field -> isVariant(field, property))) {
-                names.misnamed.add(name);
-            }
-        }
-        return names;
+    enum Kind {
+        /** It is computed, or declared as read-only. */
+        DERIVED,
+        READABLE,
+        /** It is readable, but a false or a zero is not written. */
+        OMITS_DEFAULT,
+        /**
+         * Jackson does not find its field, such as {@code isBlocked} for "blocked", or its getter.
+         */
+        MISNAMED,
+        /** Its getter is either computed, or returns a field that Jackson does not know. */
+        UNCERTAIN
     }
 
+    static JacksonProperties of(Mappers mappers, Class<?> type) {
+        ObjectMapper mapper = mappers.best();
+        List<BeanPropertyDefinition> written = writtenBy(mapper, type);
+        DeserializationConfig config = mapper.getDeserializationConfig();
+        BeanDescription reading = config.introspect(mapper.constructType(type));
+        var readable = new ArrayList<>(reading.findProperties());
+        readable.removeIf(property -> !property.couldDeserialize());
+        Set<String> ignored = ignoredBy(config, reading);
+        Set<String> unmapped = fieldsOf(reading);
+        unmapped.removeAll(ignored);
+        Stream.concat(
+                        readable.stream(),
+                        written.stream().filter(one -> ignored.contains(one.getName())))
+                .forEach(property -> unmapped.removeIf(field -> belongsTo(field, property)));
+        // Without Kotlin's module, some properties of a Kotlin class are not written.
+        List<String> plain =
+                writtenBy(mappers.plain(), type).stream().map(one -> stem(one.getName())).toList();
+
+        var kinds = new TreeMap<String, Kind>();
+        for (BeanPropertyDefinition property : written) {
+            String name = property.getName();
+            if (ignored.contains(name)) {
+                kinds.put(name, Kind.DERIVED);
+            } else if (readable.stream().anyMatch(one -> one.getName().equals(name))) {
+                Kind kind = omitsDefault(mapper, property) ? Kind.OMITS_DEFAULT : Kind.READABLE;
+                kinds.put(name, plain.contains(stem(name)) ? kind : Kind.MISNAMED);
+            } else if (unmapped.stream().anyMatch(field -> belongsTo(field, property))) {
+                kinds.put(name, Kind.MISNAMED);
+            } else {
+                kinds.put(name, unmapped.isEmpty() ? Kind.DERIVED : Kind.UNCERTAIN);
+            }
+        }
+        return new JacksonProperties(kinds);
+    }
+
+    /** Returns the properties that may have a value of their own. */
+    Stream<String> stored() {
+        return kinds.keySet().stream().filter(name -> kinds.get(name) != Kind.DERIVED);
+    }
+
+    private static List<BeanPropertyDefinition> writtenBy(ObjectMapper mapper, Class<?> type) {
+        BeanDescription writing =
+                mapper.getSerializationConfig().introspect(mapper.constructType(type));
+        return writing.findProperties().stream().filter(one -> one.couldSerialize()).toList();
+    }
+
+    /** Jackson restores the fields of an exception with deserializers of its own. */
     private static Set<String> fieldsOf(BeanDescription type) {
         var names = new HashSet<String>();
         for (AnnotatedField field : type.getClassInfo().fields()) {
-            if (!field.isTransient()) {
+            Class<?> owner = field.getDeclaringClass();
+            if (!field.isTransient()
+                    && owner != Throwable.class
+                    && owner != StackTraceElement.class) {
                 names.add(field.getName());
             }
         }
@@ -73,22 +106,20 @@ record JacksonProperties(Set<String> written, Set<String> exempt, Set<String> mi
         return names;
     }
 
-    private static String fieldNameOf(BeanPropertyDefinition property) {
-        return property.hasField() ? property.getField().getName() : property.getInternalName();
+    /** A false or a zero that is omitted is read as whatever the field starts with. */
+    private static boolean omitsDefault(ObjectMapper mapper, BeanPropertyDefinition property) {
+        var general = mapper.getSerializationConfig().getDefaultPropertyInclusion();
+        Include rule = general.withOverrides(property.findInclusion()).getValueInclusion();
+        return rule == Include.NON_DEFAULT && !property.hasConstructorParameter();
     }
 
-    private static boolean hasOwnForm(ObjectMapper mapper, BeanPropertyDefinition property) {
-        AnnotatedMember getter = property.getAccessor();
-        if (getter == null || !property.couldDeserialize()) {
-            return false;
-        }
-        var annotations = mapper.getSerializationConfig().getAnnotationIntrospector();
-        JsonFormat.Value format = annotations.findFormat(getter);
-        return annotations.findSerializer(getter) != null
-                || (format != null && format.hasPattern());
+    private static boolean belongsTo(String field, BeanPropertyDefinition property) {
+        return property.hasField()
+                ? field.equals(property.getField().getName())
+                : field.matches("(?i)(is|m)?_?" + Pattern.quote(property.getInternalName()) + "_?");
     }
 
-    private static boolean isVariant(String field, BeanPropertyDefinition property) {
-        return field.matches("(?i)(is|m)?_?" + Pattern.quote(property.getInternalName()) + "_?");
+    private static String stem(String name) {
+        return name.toLowerCase(Locale.ROOT).replaceAll("^_?(is)?|[_-]", "");
     }
 }

@@ -4,8 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.MapperFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationConfig;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
+import io.vertx.core.json.jackson.DatabindCodec;
 import io.walrus.client.Codec;
 import java.time.LocalDate;
 import kotlin.Pair;
@@ -35,6 +40,22 @@ class KotlinCodecTest {
                                                         "{\"arrival\":{\"second\":\"never\"}}")))
                 .hasMessageContaining("never")
                 .hasMessageNotContaining("jackson-module-kotlin");
+    }
+
+    @Test
+    void mapperWithoutAnnotationsWorksWithoutTheModule() {
+        ObjectMapper mapper = DatabindCodec.mapper();
+        SerializationConfig writing = mapper.getSerializationConfig();
+        DeserializationConfig reading = mapper.getDeserializationConfig();
+        mapper.setConfig(writing.without(MapperFeature.USE_ANNOTATIONS));
+        mapper.setConfig(reading.without(MapperFeature.USE_ANNOTATIONS));
+        try {
+            Codec<Long> codec = Codec.json(Long.class);
+
+            assertThat(codec.decode(codec.encode(7L))).isEqualTo(7);
+        } finally {
+            mapper.setConfig(writing).setConfig(reading);
+        }
     }
 
     @Test

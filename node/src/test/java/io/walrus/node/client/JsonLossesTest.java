@@ -8,20 +8,28 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
 import io.walrus.client.Codec;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.OffsetDateTime;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import kotlin.Pair;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Which differences between a value and its copy the JSON codec refuses, and which it accepts. */
@@ -103,6 +111,36 @@ class JsonLossesTest {
 
     record Marker() {}
 
+    record Failed(String order, @Nullable Exception cause) {}
+
+    static final class Contact {
+        private String email = "Ada@X.org";
+        private @Nullable String cachedDomain;
+
+        public String getEmail() {
+            return email;
+        }
+
+        public void setEmail(String email) {
+            this.email = email.toLowerCase(Locale.ROOT);
+        }
+
+        public String getDomain() {
+            if (cachedDomain == null) {
+                cachedDomain = email.substring(email.indexOf('@') + 1);
+            }
+            return cachedDomain;
+        }
+    }
+
+    static final class Trimming extends JsonDeserializer<String> {
+        @Override
+        public String deserialize(JsonParser parser, DeserializationContext context)
+                throws IOException {
+            return parser.getText().trim();
+        }
+    }
+
     record Route(Pair<String, String> ends) {}
 
     @Test
@@ -144,8 +182,46 @@ class JsonLossesTest {
     void objectWithOnlyUnknownFieldsIsNotANewerVersion() {
         assertThatThrownBy(() -> decode(Price.class, "{'name':'ada'}"))
                 .hasMessageContaining("any of the fields [cents], got one with [name]");
-        assertThatThrownBy(() -> decode(Order.class, "{'prices':[{'cents':1},{'euros':2}]}"))
+        assertThatThrownBy(() -> decode(Price[].class, "[{'cents':1},{'euros':2}]"))
                 .hasMessageContaining("got one with [euros]");
+        Codec<Map<String, List<Price>>> lists = Codec.json(new TypeReference<>() {});
+        assertThatThrownBy(() -> lists.decode(Buffer.buffer("{\"a\":[{\"euros\":2}]}")))
+                .hasMessageContaining("got one with [euros]");
+    }
+
+    @Test
+    void nestedObjectMayHaveOnlyNewFields() {
+        assertThat(decode(Order.class, "{'prices':[{'cents':1},{'tax':2}]}").prices())
+                .containsExactly(new Price(1), new Price(0));
+    }
+
+    @Test
+    void setterOrDeserializerMayNormalize() {
+        var trimming = new SimpleModule().addDeserializer(String.class, new Trimming());
+        Codec<Failed> trimmed =
+                Codec.json(Failed.class, new ObjectMapper().registerModule(trimming));
+        Codec<Contact> contacts = Codec.json(Contact.class);
+
+        assertThat(contacts.decode(contacts.encode(new Contact())).getDomain()).isEqualTo("x.org");
+        assertThat(trimmed.decode(trimmed.encode(new Failed("ada ", null))).order())
+                .isEqualTo("ada");
+    }
+
+    @Test
+    void setterMayNormalizeAFieldWhoseDefaultIsOmitted() {
+        var mapper = new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        mapper.setDefaultPropertyInclusion(JsonInclude.Include.NON_DEFAULT);
+        Codec<Contact> codec = Codec.json(Contact.class, mapper);
+
+        assertThat(codec.decode(codec.encode(new Contact())).getEmail()).isEqualTo("ada@x.org");
+    }
+
+    @Test
+    void exceptionIsReadAsItsDeclaredClass() {
+        Codec<Failed> codec = Codec.json(Failed.class);
+        var failed = new Failed("o1", new IllegalStateException("no stock", new IOException("io")));
+
+        assertThat(codec.decode(codec.encode(failed)).cause()).hasMessage("no stock");
     }
 
     @Test

@@ -224,7 +224,7 @@ public final class Suspects {
         unannounced = NONE;
     }
 
-    /** Makes an admitted entry wait for another partition. The other suspects stay behind it. */
+    /** Makes an admitted entry wait for another partition. The other suspects wait for it. */
     void awaitTurn(long place, long retryMillis) {
         unannounced = inFlight.containsKey(place) ? place : NONE;
         postpone(place, retryMillis);
