@@ -4,6 +4,8 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.tracing.TracingPolicy;
+import io.walrus.text.ByteSize;
+import io.walrus.text.TimeSpan;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,27 +28,31 @@ final class OptionsFormat<O> {
                             "addresses",
                             options -> new JsonArray(new ArrayList<>(options.getAddresses())),
                             WalrusClientOptions::setAddresses,
-                            OptionsFormat::texts)
-                    .withInt(
+                            OptionsFormat::addresses)
+                    .with(
                             "connectTimeoutMillis",
                             WalrusClientOptions::getConnectTimeoutMillis,
-                            WalrusClientOptions::setConnectTimeoutMillis)
-                    .withInt(
+                            WalrusClientOptions::setConnectTimeoutMillis,
+                            value -> integer(millis(value)))
+                    .with(
                             "requestTimeoutMillis",
                             WalrusClientOptions::getRequestTimeoutMillis,
-                            WalrusClientOptions::setRequestTimeoutMillis)
+                            WalrusClientOptions::setRequestTimeoutMillis,
+                            value -> integer(millis(value)))
                     .withInt(
                             "connectRoundsMax",
                             WalrusClientOptions::getConnectRoundsMax,
                             WalrusClientOptions::setConnectRoundsMax)
-                    .withInt(
+                    .with(
                             "reconnectPauseMillisMin",
                             WalrusClientOptions::getReconnectPauseMillisMin,
-                            WalrusClientOptions::setReconnectPauseMillisMin)
-                    .withInt(
+                            WalrusClientOptions::setReconnectPauseMillisMin,
+                            value -> integer(millis(value)))
+                    .with(
                             "reconnectPauseMillisMax",
                             WalrusClientOptions::getReconnectPauseMillisMax,
-                            WalrusClientOptions::setReconnectPauseMillisMax)
+                            WalrusClientOptions::setReconnectPauseMillisMax,
+                            value -> integer(millis(value)))
                     .withInt(
                             "inFlightMax",
                             WalrusClientOptions::getInFlightMax,
@@ -59,11 +65,12 @@ final class OptionsFormat<O> {
                             "pendingBytesMax",
                             WalrusClientOptions::getPendingBytesMax,
                             WalrusClientOptions::setPendingBytesMax,
-                            OptionsFormat::whole)
-                    .withInt(
+                            value -> whole(bytes(value)))
+                    .with(
                             "frameBytesMax",
                             WalrusClientOptions::getFrameBytesMax,
-                            WalrusClientOptions::setFrameBytesMax)
+                            WalrusClientOptions::setFrameBytesMax,
+                            value -> integer(bytes(value)))
                     .with(
                             "token",
                             WalrusClientOptions::getToken,
@@ -392,10 +399,27 @@ final class OptionsFormat<O> {
         return as(String.class, "a string", value);
     }
 
-    private static List<String> texts(Object value) {
-        return as(JsonArray.class, "an array of strings", value).stream()
+    private static List<String> addresses(Object value) {
+        if (value instanceof String commaSeparated) {
+            return new WalrusClientOptions().setAddresses(commaSeparated).getAddresses();
+        }
+        return as(JsonArray.class, "a string or an array of strings", value).stream()
                 .map(OptionsFormat::text)
                 .toList();
+    }
+
+    private static Object millis(Object value) {
+        return value instanceof String text
+                ? TimeSpan.parse(text.strip().matches("[0-9]+") ? text + "ms" : text)
+                        .orElseThrow(() -> expected("a duration such as 10s", value))
+                        .toMillis()
+                : value;
+    }
+
+    private static Object bytes(Object value) {
+        return value instanceof String text
+                ? ByteSize.parse(text).orElseThrow(() -> expected("a size such as 64MiB", value))
+                : value;
     }
 
     private static Instant time(Object value) {

@@ -61,6 +61,8 @@ public final class WalrusClientOptions {
 
     /**
      * Reads options in the format of {@link #toJson()}. Missing options keep their defaults.
+     * Addresses, times and sizes may also be strings, such as {@code "a:1,b:2"}, {@code "10s"} and
+     * {@code "64MiB"}.
      *
      * @throws IllegalArgumentException if a key is unknown or a value is invalid
      */

@@ -116,6 +116,25 @@ class WalrusClientOptionsTest {
     }
 
     @Test
+    void jsonAcceptsTheSpellingsOfTheCommandLine() {
+        JsonObject numbers = JsonObject.of("addresses", JsonArray.of("a:1", "b:2"));
+        JsonObject texts = JsonObject.of("addresses", "a:1, b:2");
+        for (String name : new WalrusClientOptions().toJson().fieldNames()) {
+            if (name.contains("Millis") || name.contains("Bytes")) {
+                numbers.put(name, name.contains("Millis") ? 2_000 : 2 << 20);
+                texts.put(name, name.contains("Millis") ? "2s" : "2MiB");
+                assertThatThrownBy(() -> new WalrusClientOptions(JsonObject.of(name, "2 cups")))
+                        .isInstanceOf(IllegalArgumentException.class)
+                        .hasMessageContainingAll(name, "such as", "2 cups");
+            }
+        }
+
+        assertThat(texts).hasSize(7);
+        assertThat(new WalrusClientOptions(texts).toJson())
+                .isEqualTo(new WalrusClientOptions(numbers).toJson());
+    }
+
+    @Test
     void unknownOrMistypedJsonOptionIsRefusedByName() {
         assertThatThrownBy(() -> new WalrusClientOptions(new JsonObject().put("adresses", "x")))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -706,7 +706,8 @@ public record NodeOptions(
 
     /**
      * Reads options from JSON, which may contain comments and a trailing comma. Missing options
-     * take their default values.
+     * take their default values. A string may spell a value as its environment variable would, such
+     * as {@code "64MiB"}, {@code "30s"} or {@code "a:1,b:2"}.
      *
      * @throws IllegalArgumentException if the JSON is malformed, or an option is unknown or invalid
      */

@@ -1,9 +1,8 @@
 package io.walrus.node.command;
 
 import io.walrus.node.options.NodeOption;
+import io.walrus.node.options.OptionSpelling;
 import io.walrus.node.options.OptionValues;
-import io.walrus.text.ByteSize;
-import io.walrus.text.TimeSpan;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +47,8 @@ final class OptionFlags implements IModelTransformer {
     }
 
     private static long bytes(String text) {
-        return ByteSize.parse(text)
+        return OptionSpelling.number(NodeOption.Kind.BYTES, text)
+                .filter(bytes -> bytes >= 0)
                 .orElseThrow(
                         () ->
                                 new TypeConversionException(
@@ -56,16 +56,10 @@ final class OptionFlags implements IModelTransformer {
     }
 
     private static long millis(String text) {
-        try {
-            return Long.parseLong(text);
-        } catch (NumberFormatException mayHaveAUnit) {
-            String problem =
-                    "expected milliseconds or a duration such as 30s or 7d, got '%s'"
-                            .formatted(text);
-            return TimeSpan.parse(text)
-                    .orElseThrow(() -> new TypeConversionException(problem))
-                    .toMillis();
-        }
+        String problem =
+                "expected milliseconds or a duration such as 30s or 7d, got '%s'".formatted(text);
+        return OptionSpelling.number(NodeOption.Kind.MILLIS, text)
+                .orElseThrow(() -> new TypeConversionException(problem));
     }
 
     static OptionValues given(CommandSpec command) {

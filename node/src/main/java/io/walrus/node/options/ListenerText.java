@@ -67,6 +67,15 @@ public final class ListenerText {
         return List.copyOf(all);
     }
 
+    /** Whether a text looks like one listener, although its paths may contain commas. */
+    static boolean isSingle(String text) {
+        List<String> parts = List.of(SEPARATOR.split(text.strip(), -1));
+        long keys = parts.stream().map(part -> part.split("=", -1)[0]).distinct().count();
+        return parts.size() > 1
+                && keys == parts.size()
+                && parts.stream().allMatch(part -> part.startsWith("tls-") || !part.contains(","));
+    }
+
     /** Vert.x would share such a port, and pass each connection to either listener. */
     private static void requireDistinct(Port one, Port other) {
         require(

@@ -26,7 +26,10 @@ public enum NodeOption {
     INSTANCE_KEY(
             row(Kind.TEXT, "", "Subdirectory to use when several nodes share one data directory")),
     CLIENT_PORT(
-            row(Kind.PORT, 8080, "Port to listen on for clients; 0 picks a free port")
+            row(
+                            Kind.PORT,
+                            8080,
+                            "Port to listen on for clients; 0 picks a free port, and -1 opens none")
                     .portOrNone("client port")
                     .flag("PORT", "--client-port", "--port")),
     CLIENT_HOST(

@@ -1,16 +1,11 @@
 package io.walrus.node.options;
 
-import io.walrus.text.ByteSize;
 import io.walrus.text.NearNames;
-import io.walrus.text.TimeSpan;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -88,20 +83,12 @@ public final class OptionVariables {
     }
 
     private static Object value(NodeOption option, String name, String text) {
-        return switch (option.kind()) {
-            case TEXT, PATH -> text;
-            case LIST -> Arrays.stream(text.split(",")).filter(part -> !part.isBlank()).toList();
-            case SWITCH -> isOn(name, text);
-            case NUMBER, PORT, BYTES, MILLIS -> number(option, name, text);
-        };
-    }
-
-    private static boolean isOn(String name, String text) {
-        return switch (text.strip().toLowerCase(Locale.ROOT)) {
-            case "true", "1" -> true;
-            case "false", "0" -> false;
-            default -> throw invalid(name, "true or false", text);
-        };
+        if (option.byDefault() instanceof Number) {
+            return number(option, name, text);
+        }
+        // Of the other kinds, only a switch can be invalid.
+        return OptionSpelling.parse(option.kind(), text)
+                .orElseThrow(() -> invalid(name, "true or false", text));
     }
 
     private static long number(NodeOption option, String name, String text) {
@@ -110,27 +97,14 @@ public final class OptionVariables {
                 option.byDefault() instanceof Integer
                         ? Math.min(option.max(), Integer.MAX_VALUE)
                         : option.max();
-        OptionalLong number = parse(option.kind(), text.strip());
-        if (number.isEmpty() || number.getAsLong() < min) {
-            throw invalid(name, "a number that is at least " + min, text);
-        }
-        if (number.getAsLong() > max) {
+        long number =
+                OptionSpelling.number(option.kind(), text)
+                        .filter(parsed -> parsed >= min)
+                        .orElseThrow(() -> invalid(name, "a number that is at least " + min, text));
+        if (number > max) {
             throw invalid(name, "a number that is at most " + max, text);
         }
-        return number.getAsLong();
-    }
-
-    private static OptionalLong parse(NodeOption.Kind kind, String text) {
-        try {
-            return OptionalLong.of(Long.parseLong(text));
-        } catch (NumberFormatException mayHaveAUnit) {
-            return switch (kind) {
-                case BYTES -> ByteSize.parse(text);
-                case MILLIS ->
-                        TimeSpan.parse(text).stream().mapToLong(Duration::toMillis).findAny();
-                default -> OptionalLong.empty();
-            };
-        }
+        return number;
     }
 
     private static IllegalArgumentException invalid(String name, String expected, String text) {

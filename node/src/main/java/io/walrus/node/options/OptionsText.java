@@ -7,6 +7,8 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.walrus.text.JsonText;
 import io.walrus.text.NearNames;
 import java.io.IOException;
@@ -20,7 +22,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** A node's options as JSON with comments. Each refusal names the line, and how to correct it. */
+/**
+ * A node's options as JSON with comments. A string may spell a value as its variable would. Each
+ * refusal names the line, and how to correct it.
+ */
 public final class OptionsText {
 
     private static final ObjectMapper JSON =
@@ -32,7 +37,7 @@ public final class OptionsText {
                     .collect(Collectors.toMap(NodeOption::key, option -> option));
 
     private final String source;
-    private final JsonNode tree;
+    private final ObjectNode tree;
     private final Map<String, Integer> lines = new LinkedHashMap<>();
     private final boolean isOneLine;
 
@@ -46,11 +51,12 @@ public final class OptionsText {
         this.isOneLine = json.strip().indexOf('\n') < 0;
         try {
             JsonText.checkUnambiguous(json);
-            tree = JSON.readTree(json);
-            if (!tree.isObject()) {
+            JsonNode root = JSON.readTree(json);
+            if (!(root instanceof ObjectNode object)) {
                 throw new IllegalArgumentException(
-                        source + ": expected a JSON object, got " + kindOf(tree));
+                        source + ": expected a JSON object, got " + kindOf(root));
             }
+            tree = object;
             findLines(json);
         } catch (JsonProcessingException unreadable) {
             // Without its cause, whose message quotes the text and may contain the secret.
@@ -135,9 +141,38 @@ public final class OptionsText {
                             .formatted(name));
         }
         boolean isCut = value.isFloatingPointNumber() && value.doubleValue() % 1 != 0;
-        if (isCut || !isOfType(option, value)) {
-            throw refused(name, expected(option));
+        JsonNode parsed = parsed(option, value);
+        if (isCut || !isOfType(option, parsed)) {
+            throw refused(
+                    name,
+                    "expected %s for '%s', got %s"
+                            .formatted(expected(option), name, shown(option, value)));
         }
+        tree.set(name, parsed);
+    }
+
+    /** Leaves a value as it is unless it is a string that {@link OptionSpelling} understands. */
+    private static JsonNode parsed(NodeOption option, JsonNode value) {
+        if (option.kind() == NodeOption.Kind.LIST && value.isArray()) {
+            ArrayNode items = JSON.createArrayNode();
+            for (JsonNode item : value) {
+                if (item.isTextual() && item.asText().contains(",")) {
+                    parsed(option, item).forEach(items::add);
+                } else {
+                    items.add(item);
+                }
+            }
+            return items;
+        }
+        if (!value.isTextual()) {
+            return value;
+        }
+        if (option == NodeOption.LISTENERS && ListenerText.isSingle(value.asText())) {
+            return JSON.createArrayNode().add(value);
+        }
+        return OptionSpelling.parse(option.kind(), value.asText())
+                .<JsonNode>map(JSON::valueToTree)
+                .orElse(value);
     }
 
     private static boolean isOfType(NodeOption option, JsonNode value) {
@@ -157,22 +192,26 @@ public final class OptionsText {
     }
 
     private static String expected(NodeOption option) {
-        Object byDefault = option.byDefault();
-        String kind = "a string in \"double quotes\"";
-        if (byDefault instanceof Integer) {
-            kind = "a whole number up to " + Integer.MAX_VALUE;
-        } else if (byDefault instanceof Long) {
-            kind = "a whole number";
-        } else if (byDefault instanceof Boolean) {
-            kind = "true or false";
-        } else if (byDefault instanceof List) {
-            kind =
+        boolean isInt = option.byDefault() instanceof Integer;
+        return switch (option.kind()) {
+            case NUMBER, PORT -> "a whole number" + (isInt ? " up to " + Integer.MAX_VALUE : "");
+            case BYTES ->
+                    "a size such as \"64MiB\""
+                            + (isInt ? ", up to " + Integer.MAX_VALUE + " bytes," : "");
+            case MILLIS -> "milliseconds or a duration such as \"30s\"";
+            case SWITCH -> "true or false";
+            case TEXT, PATH -> "a string in \"double quotes\"";
+            case LIST ->
                     option == NodeOption.JOIN
                             ? "a list of strings, such as [\"10.0.0.1:6000\"],"
                             : "a list of strings";
-        }
-        return "expected %s for '%s', got a value of the wrong type or size"
-                .formatted(kind, option.key());
+        };
+    }
+
+    /** A text may be a secret. */
+    private static String shown(NodeOption option, JsonNode value) {
+        boolean isText = option.byDefault() instanceof String;
+        return !isText && value.isValueNode() ? value.toString() : "a value of another type";
     }
 
     private static void read(JsonNode object, Object draft) {
