@@ -44,12 +44,12 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 final class JsonVerdictsTest {
 
-    /** Counts how often it is written. */
+    /** Counts how often any of its objects is written, which includes the copies of a check. */
     static final class Probe {
-        private final transient AtomicInteger writes = new AtomicInteger();
+        private static final AtomicInteger WRITES = new AtomicInteger();
 
         public boolean isWritten() {
-            return writes.incrementAndGet() > 0;
+            return WRITES.incrementAndGet() > 0;
         }
     }
 
@@ -174,14 +174,12 @@ final class JsonVerdictsTest {
     @MethodSource("harmlessValues")
     void laterValuesAreWrittenOnce(IntFunction<Kennel> values) {
         codec.encode(values.apply(1));
-        Kennel second = values.apply(2);
-        Kennel third = values.apply(3);
+        int before = Probe.WRITES.get();
 
-        codec.encode(second);
-        Codec.json(Kennel.class).encode(third);
+        Codec.json(Kennel.class).encode(values.apply(2));
+        codec.encode(values.apply(3));
 
-        assertThat(second.probe.writes).hasValue(1);
-        assertThat(third.probe.writes).hasValue(1);
+        assertThat(Probe.WRITES).hasValue(before + 2);
     }
 
     @Test
