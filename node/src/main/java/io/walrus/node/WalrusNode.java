@@ -1,5 +1,6 @@
 package io.walrus.node;
 
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -16,12 +17,14 @@ import io.walrus.metadata.raft.classpath.HostLibraries;
 import io.walrus.node.adapter.tcp.LocalTransport;
 import io.walrus.node.assembly.NodeConsole;
 import io.walrus.node.assembly.NodeWiring;
+import io.walrus.node.assembly.ReadinessChecks;
 import io.walrus.node.assembly.StartFailure;
 import io.walrus.node.assembly.StartProblems;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.task.NodeMemory;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalStats;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -77,6 +80,7 @@ public final class WalrusNode {
 
     private final NodeWiring wiring;
     private final NodeOptions options;
+    private final ReadinessChecks readiness;
     private final AtomicReference<Life> life = new AtomicReference<>(Life.NEW);
 
     private final Promise<Void> stopped = Promise.promise();
@@ -101,6 +105,7 @@ public final class WalrusNode {
                         isAddressNew,
                         () -> onUndeploy.apply(this).onFailure(this::logStopFailure));
         this.options = options;
+        this.readiness = new ReadinessChecks(vertx, options.nodeId(), wiring.console().status());
     }
 
     private void logStopFailure(Throwable failure) {
@@ -132,6 +137,7 @@ public final class WalrusNode {
         // Without a context, for the same reason as in stop().
         return Future.<Void>succeededFuture()
                 .compose(begun -> wiring.start(this::stopAfter))
+                .andThen(this::onStarted)
                 .map(this)
                 .recover(
                         failure ->
@@ -143,6 +149,42 @@ public final class WalrusNode {
                                                         Future.failedFuture(
                                                                 StartFailure.withPortOption(
                                                                         failure, options))));
+    }
+
+    private void onStarted(AsyncResult<Void> start) {
+        if (start.succeeded()) {
+            readiness.onStarted();
+        }
+    }
+
+    /**
+     * Checks whether the node is ready and has caught up, for a readiness probe. The answer is that
+     * of the HTTP port's {@code /health/caught-up}, but the node needs no such port.
+     *
+     * <p>A node is ready while it serves requests, holds a lease, has a working log and is not
+     * drained for a broken link. It has caught up once the replicas that were missed while it was
+     * down have been copied. It then counts as caught up until it stops, so that the restart of
+     * another node does not fail its probe.
+     *
+     * <p>This method may be called before {@link #start} and after {@link #stop}. The future never
+     * fails, and completes on the caller's context. Until the node has caught up, a check asks the
+     * other nodes, and waits up to three seconds for them.
+     */
+    public Future<NodeReadiness> readiness() {
+        return readiness.check().map(NodeReadiness::new);
+    }
+
+    /**
+     * Waits until the node is {@linkplain #readiness ready and has caught up}. A rollout should do
+     * this before it stops the next node. The wait may begin before {@link #start} has completed.
+     *
+     * @return a future that completes on the caller's context. If the time is up, it fails with a
+     *     {@link java.util.concurrent.TimeoutException} that has the latest reason. If the node
+     *     stops or fails to start, it fails with an {@link IllegalStateException}.
+     * @throws IllegalArgumentException if the timeout is not positive
+     */
+    public Future<Void> awaitReady(Duration timeout) {
+        return readiness.await(timeout);
     }
 
     /**
@@ -208,6 +250,7 @@ public final class WalrusNode {
     /** Only the first caller hears of a failure. */
     private Future<Void> beginStop(Supplier<Future<Void>> stopping) {
         Life before = life.getAndSet(Life.STOPPED);
+        readiness.onStop();
         if (before == Life.NEW) {
             stopped.complete();
         } else if (before == Life.STARTED) {

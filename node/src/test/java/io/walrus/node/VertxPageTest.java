@@ -228,6 +228,7 @@ class VertxPageTest {
         }
         return program.replace(ADDRESS, WALRUS.addresses())
                 .replace("\"clientPort\", 8080", "\"clientPort\", 0).put(\"raftPort\", 0")
+                .replace(".listen(8000, ", ".listen(0, ")
                 .replace("Vertx.vertx()", "System.vertx");
     }
 

@@ -143,6 +143,7 @@ final class ModuleMap {
             node.assembly           : internal internal.store metadata metadata.lease metadata.raft metadata.raft.classpath metadata.raft.lifecycle node node.adapter.console node.adapter.membership node.adapter.spi node.adapter.tcp node.adapter.verb node.assembly.data node.observe.* node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.plane node.operation.transaction node.operation.upgrade node.options node.peer node.routing node.security node.security.access node.segment node.segment.compaction node.segment.replica node.segment.retention node.segment.scrub node.storage.* node.storage.directory node.task node.task.logging protocol report wal
             node                    : metadata metadata.raft metadata.raft.classpath node.options node.task.logging wal
             node.LocalCluster       : node.assembly node.options node.security
+            node.NodeReadiness      : node.observe.*
             node.NodeMeters         : node.assembly node.observe.*
             node.WalrusNode         : client internal metadata metadata.raft metadata.raft.classpath node.adapter.tcp node.assembly node.observe.* node.storage.* node.task wal
             node.command.demo       : client metadata.raft protocol report

@@ -25,7 +25,6 @@ import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -154,15 +153,7 @@ public final class HttpReports {
 
     /** The same, but a node that has not caught up since its start is not ready either. */
     public CompletionStage<NodeHealth> healthOnceCaughtUp() {
-        NodeHealth health = health();
-        return health.ready()
-                ? status.catchUp()
-                        .thenApply(awaited -> awaited.map(this::catchingUp).orElse(health))
-                : CompletableFuture.completedStage(health);
-    }
-
-    private NodeHealth catchingUp(String awaited) {
-        return NodeHealth.of(status, List.of("it has not caught up, because " + awaited));
+        return NodeHealth.onceCaughtUp(status);
     }
 
     /** The health as JSON. */

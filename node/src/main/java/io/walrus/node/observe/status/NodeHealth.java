@@ -4,6 +4,8 @@ import io.walrus.node.task.Sickness;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /**
  * Whether a node can serve, in one sentence and with its reasons.
@@ -42,15 +44,33 @@ public record NodeHealth(boolean ready, List<String> problems, String sentence) 
         return of(node, problems);
     }
 
-    public static NodeHealth of(NodeStatus node, List<String> problems) {
-        return new NodeHealth(problems.isEmpty(), problems, sentence(node, problems));
+    /** The same, but a node that has not caught up since its start is not ready either. */
+    public static CompletionStage<NodeHealth> onceCaughtUp(NodeStatus node) {
+        NodeHealth health = of(node);
+        return health.ready()
+                ? node.catchUp()
+                        .thenApply(
+                                awaited -> awaited.map(what -> behind(node, what)).orElse(health))
+                : CompletableFuture.completedStage(health);
     }
 
-    private static String sentence(NodeStatus node, List<String> problems) {
+    private static NodeHealth behind(NodeStatus node, String awaited) {
+        return of(node, List.of("it has not caught up, because " + awaited));
+    }
+
+    public static NodeHealth of(NodeStatus node, List<String> problems) {
+        return problems.isEmpty()
+                ? new NodeHealth(true, problems, readySentence(node))
+                : notReady(node.facts().nodeId(), problems);
+    }
+
+    public static NodeHealth notReady(int nodeId, List<String> problems) {
+        return new NodeHealth(
+                false, problems, "Node " + nodeId + " is not ready: " + problems.get(0) + ".");
+    }
+
+    private static String readySentence(NodeStatus node) {
         String who = "Node " + node.facts().nodeId();
-        if (!problems.isEmpty()) {
-            return who + " is not ready: " + problems.get(0) + ".";
-        }
         int live = node.replicaNodes().size();
         int all = node.view().nodes().size();
         long topics = node.topicCounts().topics();
