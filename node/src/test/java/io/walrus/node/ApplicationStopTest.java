@@ -11,13 +11,17 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.json.JsonObject;
+import io.walrus.client.GroupWorkerOptions;
 import io.walrus.client.TakeOptions;
 import io.walrus.client.TopicGroupOptions;
+import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientOptions;
 import io.walrus.internal.VertxShutdown;
 import io.walrus.node.WebApplication.Layout;
 import io.walrus.node.WebApplication.Nodes;
@@ -37,6 +41,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -292,6 +297,39 @@ final class ApplicationStopTest {
         deploy(ThreadingModel.EVENT_LOOP, start, ended::future);
 
         await(vertx.close());
+    }
+
+    @Test
+    void nodeThatAVerticleStopsWhileVertxClosesWaitsForWorkersOverTcp() {
+        WalrusNode node = await(newNode().start());
+        WalrusClient client =
+                WalrusClient.create(
+                        vertx,
+                        new WalrusClientOptions().setAddresses("127.0.0.1:" + node.clientPort()));
+        await(client.register("jobs"));
+        await(client.put("jobs", Buffer.buffer("endless")));
+        await(client.group("jobs", "mailers").create(new TopicGroupOptions()));
+        Promise<Void> running = Promise.promise();
+        var reported = new CopyOnWriteArrayList<String>();
+        Supplier<Future<?>> start =
+                () -> {
+                    client.group("jobs", "mailers")
+                            .work(new GroupWorkerOptions(), job -> runForever(running))
+                            .exceptionHandler(
+                                    failure -> reported.add(String.valueOf(failure.getMessage())));
+                    return Future.succeededFuture();
+                };
+        deploy(ThreadingModel.EVENT_LOOP, start, node::stop);
+        await(running.future());
+
+        await(vertx.close());
+
+        assertThat(reported).noneMatch(message -> message.contains("got no reply"));
+    }
+
+    private static Future<Void> runForever(Promise<Void> running) {
+        running.tryComplete();
+        return Promise.<Void>promise().future();
     }
 
     private void limitWait(Duration limit) {
