@@ -95,6 +95,14 @@ public final class BlockingGroup {
     }
 
     /**
+     * Turns entries into dead letters at once, and returns those that were no longer held. See
+     * {@link TopicGroup#deadLetter}.
+     */
+    public List<TakenEntry> deadLetter(List<TakenEntry> entries, String why) {
+        return await(() -> group.deadLetter(entries, why));
+    }
+
+    /**
      * Extends holds, and returns the entries that were no longer held. See {@link
      * TopicGroup#extend}.
      */

@@ -24,7 +24,10 @@ public final class BlockingWorker implements AutoCloseable {
     /** Handles entries, on several threads at once unless the concurrency is 1. */
     @FunctionalInterface
     public interface EntryHandler<E> {
-        /** Returning acknowledges the entry, and throwing has it redelivered. */
+        /**
+         * Returning acknowledges the entry. Throwing has it redelivered, unless the exception is a
+         * {@link DeadLetterException}.
+         */
         void handle(E entry) throws Exception;
     }
 

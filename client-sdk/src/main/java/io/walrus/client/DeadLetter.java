@@ -8,8 +8,8 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * An entry that reached a group's delivery limit, as it is stored in the dead-letter topic. The
- * format is one line of JSON, a line feed, and the original payload.
+ * An entry that reached a group's delivery limit or was rejected, as it is stored in the
+ * dead-letter topic. The format is one line of JSON, a line feed, and the original payload.
  *
  * <pre>
  * {"topic":"orders","topicId":12,"group":"billing","groupId":13,"segment":1,"offset":17,"deliveries":5,"why":"card refused"}

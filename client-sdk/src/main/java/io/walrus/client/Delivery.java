@@ -29,8 +29,9 @@ public interface Delivery<T> {
 
     /**
      * Marks the entry as failed. A group redelivers it after a worker's default delay, or makes it
-     * a dead letter, and the subscription continues. A cursor cannot skip an entry, so any other
-     * subscription ends with this failure.
+     * a dead letter at the delivery limit or for a {@link DeadLetterException}, and the
+     * subscription continues. A cursor cannot skip an entry, so any other subscription ends with
+     * this failure.
      */
     Future<Void> reject(Throwable failure);
 }

@@ -115,6 +115,10 @@ public final class GroupStream implements ReadStream<TakenEntry> {
         return feed;
     }
 
+    private Future<?> fail(TakenEntry entry, Throwable failure, int delayMillis) {
+        return group.fail(entry, failure, delayMillis, WorkerShutdown.isHostClosing(context));
+    }
+
     /** Keeps holding the entries that a subscriber has not settled. The lock guards the map. */
     private final class Confirmations implements StreamPublisher.Feed<TakenEntry> {
 
@@ -156,7 +160,7 @@ public final class GroupStream implements ReadStream<TakenEntry> {
                 return group.acknowledge(entry);
             }
             int delayMillis = new GroupWorkerOptions().delayMillisAfter(entry.deliveries());
-            return group.giveBack(List.of(entry), delayMillis, failure.toString());
+            return fail(entry, failure, delayMillis);
         }
 
         private void onAnswered() {
@@ -217,7 +221,7 @@ public final class GroupStream implements ReadStream<TakenEntry> {
         @Override
         public void onHandlerFailed(TakenEntry entry, Throwable failure) {
             held.remove(entry);
-            failedEntryReturned = group.giveBack(List.of(entry), 0, failure.toString());
+            failedEntryReturned = fail(entry, failure, 0);
         }
 
         @Override

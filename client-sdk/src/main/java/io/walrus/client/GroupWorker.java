@@ -3,9 +3,9 @@ package io.walrus.client;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.client.ClientMetrics.Outcome;
+import io.walrus.client.RunningHandlers.Call;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.client.common.Contexts;
 import io.walrus.protocol.Command;
@@ -14,13 +14,8 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -33,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If the future fails, or the handler throws or returns null, the failure goes to the {@link
  * #exceptionHandler} and the entry is redelivered after a delay. A failure with the message {@link
- * GiveBack#UNHANDLED} is not reported and does not count towards the group's delivery limit.
+ * GiveBack#UNHANDLED} is not reported and does not count towards the group's delivery limit. A
+ * {@link DeadLetterException} makes the entry a dead letter at once.
  *
  * <p>The handler runs on the context that created the worker. As with event bus messages, each
  * entry gets its own duplicate of that context, so context-local data is not shared. The worker
@@ -48,12 +44,18 @@ import org.jspecify.annotations.Nullable;
  * verticle that created it is undeployed. It retries every other failure, and waits for a topic or
  * group that does not exist yet.
  *
- * <p>Unless {@link #close} is the cause, running handlers get three seconds to finish, or 20 if the
- * application also calls that method. The entries of those that are still running are then given
- * back, and reported to the {@link #exceptionHandler}. The last requests get two more seconds. A
- * client, a node and Vert.x wait for all of this before they close. Undeploying only the worker's
- * verticle does not wait for running handlers, unless its {@code stop} method returns {@link
- * #close}.
+ * <p>When its client, its node or Vert.x closes, running handlers get three seconds to finish, or
+ * 20 if the application also calls {@link #close}. The entries of those that are still running are
+ * then given back, and reported to the {@link #exceptionHandler}. The last requests get two more
+ * seconds. A client, a node and Vert.x wait for all of this before they close.
+ *
+ * <p>Undeploying only the worker's verticle does not wait for running handlers, unless its {@code
+ * stop} method returns {@link #close}. No other worker gets their entries for one more hold time,
+ * and they are acknowledged if they succeed while the client is open.
+ *
+ * <p>Once the worker or any of these has begun to close, a handler that fails or does not finish in
+ * time is excused: its delivery does not count towards the limit. A group excuses each entry three
+ * times, because the entry may be what causes the shutdowns.
  *
  * <p>A worker verticle runs only one handler at a time. To run blocking handlers in parallel, use a
  * {@link BlockingWorker}.
@@ -77,15 +79,6 @@ public final class GroupWorker {
     /** How long an unanswered request may delay others, whose partitions may be on other nodes. */
     private static final int REPLY_WAIT_MILLIS_MAX = 100;
 
-    /** How long running handlers may delay the closing of a client, a node or Vert.x. */
-    private static final int HANDLERS_MILLIS = 3_000;
-
-    /** The same if the application waits for them. This fits into Kubernetes' default of 30 s. */
-    private static final int AWAITED_HANDLERS_MILLIS = 20_000;
-
-    /** How long {@link #close} waits for the last requests, which outlasts a sick node. */
-    private static final int LAST_REQUESTS_MILLIS = 15_000;
-
     private final Context context;
     private final Context eventLoop;
     private final TopicGroup group;
@@ -95,36 +88,17 @@ public final class GroupWorker {
     /** False if the handler acknowledges its entry in a transaction. */
     private final boolean acknowledges;
 
-    private final StreamHook hook;
-    private final Promise<Void> closed = Promise.promise();
-
-    /** Completes when it is closing, and no handler is running or awaited any more. */
-    private final Promise<Void> handlersEnded = Promise.promise();
-
-    /** Completes when it is closing, and has the replies about all entries that it is done with. */
-    private final Promise<Void> answered = Promise.promise();
-
-    /** The entries whose handlers are running. An entry cannot be the key, as two may be equal. */
-    private final Map<Object, TakenEntry> running = new ConcurrentHashMap<>();
+    private final WorkerShutdown shutdown;
+    private final RunningHandlers handlers = new RunningHandlers();
 
     /** Every entry from its arrival until its acknowledgement or return has been answered. */
     private final HeldEntries held;
-
-    /** The held entries that the handler has not seen yet. */
-    private final Queue<TakenEntry> waiting = new ConcurrentLinkedQueue<>();
 
     /** The number of held entries that the handler has seen. */
     private final AtomicInteger started = new AtomicInteger();
 
     private final AtomicBoolean isDispatchQueued = new AtomicBoolean();
     private volatile @Nullable Handler<Throwable> exceptionHandler;
-    private volatile boolean isClosing;
-
-    /** Whether the application has called {@link #close}. */
-    private volatile boolean isAwaited;
-
-    /** Whether its verticle, its client or its node is closing. */
-    private volatile boolean isDraining;
 
     // Confined to the event loop.
     private final PullLoop<TakenEntry> loop;
@@ -169,11 +143,13 @@ public final class GroupWorker {
                         RetryPolicy.WORKER,
                         group.metrics(),
                         new Takes());
-        this.hook = new StreamHook(context, group.client(), this::drain, this::onUndeploy);
+        this.shutdown =
+                new WorkerShutdown(
+                        context, group, options.getHoldMillis(), held, handlers, new Stopping());
     }
 
     void start() {
-        hook.register();
+        shutdown.register();
         Contexts.post(eventLoop, this::advance);
     }
 
@@ -195,14 +171,16 @@ public final class GroupWorker {
     /**
      * Stops taking entries, and gives back those that the handler has not seen.
      *
+     * <p>A handler may call this method or close the client on its entry's context, and wait for
+     * the result. If that handler is still running after two seconds, the future that it got
+     * succeeds early, and closing finishes once the handler has.
+     *
      * @return a future that completes when the entries in flight are finished and acknowledged. It
      *     fails with {@link Kind#TIMED_OUT} if the cluster has not confirmed that 15 seconds after
      *     the last handler has finished.
      */
     public Future<Void> close() {
-        isAwaited = true;
-        startClosing();
-        return Contexts.closingOnCaller(closed.future());
+        return shutdown.close();
     }
 
     /**
@@ -210,105 +188,15 @@ public final class GroupWorker {
      * Their entries are then given back, and reported to the {@link #exceptionHandler}.
      */
     public Future<Void> close(Duration grace) {
-        Future<Void> closing = close();
-        awaitHandlers(TimeUnit.MILLISECONDS.convert(grace)).onSuccess(ended -> abandonHandlers());
-        return closing;
+        return shutdown.close(grace);
     }
 
     void whenClosed(Runnable action) {
-        closed.future().onComplete(done -> action.run());
-    }
-
-    private void startClosing() {
-        isClosing = true;
-        if (!closed.future().isComplete()) {
-            Contexts.post(eventLoop, this::advance);
-        }
-    }
-
-    /** The client stays open, so the worker can finish after its verticle has gone. */
-    private Future<?> onUndeploy() {
-        hook.drain();
-        return StreamHook.withinGrace(eventLoop, "worker of " + group, answered.future());
-    }
-
-    private Future<?> drain() {
-        isDraining = true;
-        startClosing();
-        awaitHandlers(HANDLERS_MILLIS)
-                .compose(
-                        ended ->
-                                awaitHandlers(
-                                        isAwaited ? AWAITED_HANDLERS_MILLIS - HANDLERS_MILLIS : 0))
-                .onSuccess(
-                        ended -> {
-                            abandonHandlers();
-                            endAfter(StreamHook.GRACE_MILLIS);
-                        });
-        return closed.future();
-    }
-
-    private Future<Boolean> awaitHandlers(long millis) {
-        return Contexts.on(eventLoop, Contexts.within(eventLoop, millis, handlersEnded.future()));
-    }
-
-    /** An acknowledgement still counts if such a handler succeeds later. */
-    private void abandonHandlers() {
-        List<TakenEntry> unfinished = List.copyOf(running.values());
-        running.clear();
-        if (!unfinished.isEmpty()) {
-            reportUnfinished(
-                    "gave back %s entries whose handlers were still running. To wait for them, close the worker first",
-                    unfinished.size());
-            giveBackUnhandled(unfinished);
-        }
-        advance();
-    }
-
-    private void endAfter(int millis) {
-        Contexts.within(eventLoop, millis, closed.future()).onSuccess(isInTime -> giveUp());
-    }
-
-    /**
-     * Only a worker that the application has closed itself fails, because others would not hear.
-     */
-    private void giveUp() {
-        if (closed.future().isComplete()) {
-            return;
-        }
-        int count = held.size();
-        if (count == 0) {
-            end(null);
-            return;
-        }
-        WalrusClientException failure =
-                reportUnfinished(
-                        "got no reply about %s entries, which are redelivered when their holds expire. Check that the cluster is reachable",
-                        count);
-        end(isDraining ? null : failure);
-    }
-
-    private WalrusClientException reportUnfinished(String format, int count) {
-        String message = "as it stopped, the worker of " + group + " " + format.formatted(count);
-        WalrusClientException failure =
-                WalrusClientException.notSent(Kind.TIMED_OUT, message, null);
-        report(context, "did not stop cleanly", failure);
-        return failure;
-    }
-
-    private void end(@Nullable Throwable failure) {
-        held.close();
-        hook.cancel();
-        answered.tryComplete();
-        if (failure == null) {
-            closed.tryComplete();
-        } else {
-            closed.tryFail(failure);
-        }
+        shutdown.closed().onComplete(done -> action.run());
     }
 
     private void advance() {
-        if (!isClosing) {
+        if (!shutdown.hasBegun()) {
             queueDispatch();
             loop.run();
             return;
@@ -316,52 +204,36 @@ public final class GroupWorker {
         loop.stop();
         acknowledgeSucceeded();
         giveBackWaiting();
-        if (unanswered == 0) {
-            answered.tryComplete();
-        }
-        if (unanswered == 0 && held.size() == 0 && !loop.isInFlight()) {
-            end(null);
-        }
-        if (running.isEmpty() && handlersEnded.tryComplete()) {
-            endAfter(LAST_REQUESTS_MILLIS);
-        }
+        shutdown.onProgress(unanswered > 0, loop.isInFlight());
     }
 
     /** Queues one entry at a time, so that a blocking handler does not starve its verticle. */
     private void queueDispatch() {
-        if (!waiting.isEmpty() && isDispatchQueued.compareAndSet(false, true)) {
+        if (handlers.hasWaiting() && isDispatchQueued.compareAndSet(false, true)) {
             Contexts.post(context, this::dispatch);
         }
     }
 
     private void dispatch() {
         isDispatchQueued.set(false);
-        var key = new Object();
-        TakenEntry entry = startNext(key);
-        if (entry != null) {
+        Call call = isFull() ? null : handlers.startNext();
+        if (call != null) {
             started.incrementAndGet();
             // Queued first, so that the next entry starts while a virtual thread awaits.
             queueDispatch();
-            Span span = group.startSpan(context, entry);
+            Span span = group.startSpan(context, call.entry);
             Context own = span == null ? Contexts.duplicate(context) : span.context();
-            Contexts.dispatch(own, () -> handle(key, entry, own, span));
+            handlers.runsOn(call, own);
+            Contexts.dispatch(own, () -> handle(call, own, span));
         }
-    }
-
-    /** The lock keeps closing from missing an entry that is neither waiting nor running. */
-    private synchronized @Nullable TakenEntry startNext(Object key) {
-        TakenEntry entry = isClosing || isFull() ? null : waiting.poll();
-        if (entry != null) {
-            running.put(key, entry);
-        }
-        return entry;
     }
 
     private boolean isFull() {
         return started.get() >= options.getConcurrency();
     }
 
-    private void handle(Object key, TakenEntry entry, Context own, @Nullable Span span) {
+    private void handle(Call call, Context own, @Nullable Span span) {
+        TakenEntry entry = call.entry;
         long startNanos = System.nanoTime();
         Future<?> done;
         try {
@@ -372,7 +244,12 @@ public final class GroupWorker {
         done.onComplete(
                 result -> {
                     Throwable failure = result.cause();
-                    Contexts.post(eventLoop, () -> settle(key, entry, failure));
+                    if (failure != null && WorkerShutdown.isHostClosing(context)) {
+                        // Further entries would fail in the same way, and use up their excuses.
+                        shutdown.begin();
+                    }
+                    boolean wasClosing = shutdown.hasBegun();
+                    Contexts.post(eventLoop, () -> settle(call, failure, wasClosing));
                     Outcome outcome = outcomeOf(failure);
                     if (outcome == Outcome.FAILED) {
                         report(own, "failed to handle " + entry, failure);
@@ -393,14 +270,19 @@ public final class GroupWorker {
         return Objects.requireNonNull(result, "the handler returned null instead of a future");
     }
 
-    private void settle(Object key, TakenEntry entry, @Nullable Throwable failure) {
-        running.remove(key);
+    private void settle(Call call, @Nullable Throwable failure, boolean wasClosing) {
+        TakenEntry entry = call.entry;
+        handlers.finish(call);
         if (failure != null) {
+            if (DeadLetterException.reasonIn(failure).isPresent()) {
+                // An extension would take the entry back from the letter that is being written.
+                held.remove(entry);
+            }
             releaseAfter(
-                    send("give back ", List.of(entry), () -> giveBack(entry, failure)),
+                    send("give back ", List.of(entry), () -> giveBack(entry, failure, wasClosing)),
                     List.of(entry),
                     started::decrementAndGet);
-            if (isClosing) {
+            if (shutdown.hasBegun()) {
                 advance();
             }
         } else if (acknowledges) {
@@ -489,11 +371,11 @@ public final class GroupWorker {
     private Future<Void> send(
             String action, List<TakenEntry> entries, Supplier<Future<?>> request) {
         return RetryPolicy.GROUP
-                .retry(eventLoop, group.metrics(), () -> !closed.future().isComplete(), request)
+                .retry(eventLoop, group.metrics(), () -> !shutdown.closed().isComplete(), request)
                 .onFailure(
                         refusal -> {
                             if (!WalrusClientException.isClosed(refusal)
-                                    && !closed.future().isComplete()) {
+                                    && !shutdown.closed().isComplete()) {
                                 for (TakenEntry entry : entries) {
                                     report(context, "could not " + action + entry, refusal);
                                 }
@@ -501,33 +383,23 @@ public final class GroupWorker {
                         });
     }
 
-    private Future<?> giveBack(TakenEntry entry, Throwable failure) {
-        return group.giveBack(
-                List.of(entry),
-                options.delayMillisAfter(entry.deliveries()),
-                isUnhandled(failure) ? GiveBack.UNHANDLED : failure.toString());
+    private Future<?> giveBack(TakenEntry entry, Throwable failure, boolean wasClosing) {
+        int delayMillis = options.delayMillisAfter(entry.deliveries());
+        return isDeclined(failure)
+                ? group.giveBack(List.of(entry), delayMillis, GiveBack.UNHANDLED)
+                : group.fail(entry, failure, delayMillis, wasClosing);
     }
 
     private void giveBackWaiting() {
-        List<TakenEntry> unseen = removeWaiting();
+        List<TakenEntry> unseen = handlers.removeWaiting();
         if (!unseen.isEmpty()) {
-            giveBackUnhandled(unseen);
+            Supplier<Future<?>> request = () -> group.giveBack(unseen, 0, GiveBack.UNHANDLED);
+            // A worker that keeps running needs the room sooner than a failover would end.
+            releaseAfter(
+                    shutdown.hasBegun() ? send("give back ", unseen, request) : request.get(),
+                    unseen,
+                    () -> {});
         }
-    }
-
-    private synchronized List<TakenEntry> removeWaiting() {
-        List<TakenEntry> unseen = List.copyOf(waiting);
-        waiting.clear();
-        return unseen;
-    }
-
-    private void giveBackUnhandled(List<TakenEntry> entries) {
-        Supplier<Future<?>> request = () -> group.giveBack(entries, 0, GiveBack.UNHANDLED);
-        // A worker that keeps running needs the room sooner than a failover would end.
-        releaseAfter(
-                isClosing ? send("give back ", entries, request) : request.get(),
-                entries,
-                () -> {});
     }
 
     private void releaseAfter(Future<?> request, List<TakenEntry> entries, Runnable uncount) {
@@ -546,17 +418,17 @@ public final class GroupWorker {
         if (failure == null) {
             return Outcome.SUCCEEDED;
         }
-        return isUnhandled(failure) ? Outcome.UNHANDLED : Outcome.FAILED;
+        return isDeclined(failure) || isCancelled(failure) ? Outcome.UNHANDLED : Outcome.FAILED;
     }
 
-    /**
-     * Closing cancels a verticle's timers and fails its requests, which is not the entry's fault.
-     */
-    private boolean isUnhandled(Throwable failure) {
-        return GiveBack.UNHANDLED.equals(failure.getMessage())
-                || (isDraining
-                        && (failure instanceof CancellationException
-                                || WalrusClientException.isClosed(failure)));
+    private static boolean isDeclined(Throwable failure) {
+        return GiveBack.UNHANDLED.equals(failure.getMessage());
+    }
+
+    /** Closing cancels a verticle's timers and fails its requests, which is not worth a report. */
+    private boolean isCancelled(Throwable failure) {
+        return (failure instanceof CancellationException || WalrusClientException.isClosed(failure))
+                && shutdown.isForced();
     }
 
     private void report(Context where, String what, Throwable failure) {
@@ -579,6 +451,24 @@ public final class GroupWorker {
         }
     }
 
+    private final class Stopping implements WorkerShutdown.Worker {
+
+        @Override
+        public void advance() {
+            GroupWorker.this.advance();
+        }
+
+        @Override
+        public void giveBack(List<TakenEntry> entries, Supplier<Future<?>> request) {
+            releaseAfter(send("give back ", entries, request), entries, () -> {});
+        }
+
+        @Override
+        public void report(WalrusClientException unfinished) {
+            GroupWorker.this.report(context, "did not stop cleanly", unfinished);
+        }
+    }
+
     /** Takes as many entries as the concurrency leaves room for. */
     private final class Takes implements PullLoop.Owner<TakenEntry> {
         private int asked;
@@ -589,7 +479,7 @@ public final class GroupWorker {
             int aheadMax = Command.BATCH_ENTRIES_MAX - options.getConcurrency();
             int ahead = hasBacklog ? Math.min(acknowledging, aheadMax) : 0;
             int room = options.getConcurrency() - held.size() + ahead;
-            if (room <= 0 || isClosing || isGathering) {
+            if (room <= 0 || shutdown.hasBegun() || isGathering) {
                 return null;
             }
             asked = room;
@@ -604,8 +494,8 @@ public final class GroupWorker {
         public void onEntries(List<TakenEntry> entries) {
             hasBacklog = entries.size() == asked;
             held.add(entries);
-            waiting.addAll(entries);
-            if (isClosing) {
+            handlers.add(entries);
+            if (shutdown.hasBegun()) {
                 advance();
             } else {
                 queueDispatch();
@@ -616,8 +506,7 @@ public final class GroupWorker {
         /** Only the closing of the worker or of its client gets here. */
         @Override
         public void onFailure(Throwable failure) {
-            isClosing = true;
-            advance();
+            shutdown.begin();
         }
 
         @Override

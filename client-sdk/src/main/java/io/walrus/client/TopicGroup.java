@@ -10,6 +10,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.GroupRequests.Origin;
 import io.walrus.client.common.Contexts;
+import io.walrus.internal.wire.ShareRejection;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
@@ -77,6 +78,12 @@ public final class TopicGroup {
 
     /** With the longest reasons, this many receipts still fit the default limit of a frame. */
     private static final int RECEIPTS_MAX = 1_000;
+
+    /**
+     * A node without EXCUSE keeps no count of excuses, so the number of deliveries has to limit
+     * them. This covers the default delivery limit.
+     */
+    private static final int EXCUSED_DELIVERIES_MAX = 10;
 
     private final Vertx vertx;
     private final VerbClient client;
@@ -292,11 +299,74 @@ public final class TopicGroup {
         return askForLateOnes(
                 entries,
                 (at, some) ->
+                        new GroupCommand.GiveBack(at, name, delayMillis, receipts(some, why)));
+    }
+
+    /**
+     * Turns entries into dead letters at once, even if the group has no delivery limit. Repeating
+     * the call is harmless.
+     *
+     * <p>A node of 0.5.0 or 0.6.0 records the reason as a share consumer's rejection. An earlier
+     * one treats the call as a failed delivery.
+     *
+     * @param why the reason, of which the letters record the first 200 characters
+     * @return a future that completes when the letters are stored, with the entries that were left
+     *     alone because they have been redelivered, or acknowledged in an open transaction
+     */
+    public Future<List<TakenEntry>> deadLetter(List<TakenEntry> entries, String why) {
+        Objects.requireNonNull(why, "why");
+        int delayMillis = new GroupWorkerOptions().getDelayMillis();
+        return askForLateOnes(
+                        entries,
+                        (at, some) -> new GroupCommand.Reject(at, name, receipts(some, why)))
+                .recover(
+                        ifUnsupported(() -> giveBack(entries, delayMillis, ShareRejection.REASON)));
+    }
+
+    /** Gives back entries whose handlers a shutdown has interrupted. */
+    Future<List<TakenEntry>> excuse(List<TakenEntry> entries, int delayMillis, String why) {
+        BiFunction<String, List<TakenEntry>, GroupCommand> older =
+                (at, some) ->
                         new GroupCommand.GiveBack(
                                 at,
                                 name,
                                 delayMillis,
-                                some.stream().map(one -> one.receipt().because(why)).toList()));
+                                some.stream().map(one -> excuseForOlderNode(one, why)).toList());
+        return askForLateOnes(
+                        entries,
+                        (at, some) ->
+                                new GroupCommand.Excuse(at, name, delayMillis, receipts(some, why)))
+                .recover(ifUnsupported(() -> askForLateOnes(entries, older)));
+    }
+
+    private static Receipt excuseForOlderNode(TakenEntry entry, String why) {
+        boolean isExcused = entry.deliveries() <= EXCUSED_DELIVERIES_MAX;
+        return entry.receipt().because(isExcused ? GroupCommand.GiveBack.UNHANDLED : why);
+    }
+
+    private static <T> Function<Throwable, Future<T>> ifUnsupported(Supplier<Future<T>> older) {
+        return failure ->
+                UnsupportedVerb.isCauseOf(failure)
+                                || UnsupportedVerb.mayHaveConfusedTransport(failure)
+                        ? older.get()
+                        : Future.failedFuture(failure);
+    }
+
+    /**
+     * Settles an entry whose handler has failed.
+     *
+     * @param isClosing whether closing had begun, so that the entry may not be at fault
+     */
+    Future<?> fail(TakenEntry entry, Throwable failure, int delayMillis, boolean isClosing) {
+        List<TakenEntry> one = List.of(entry);
+        String why = failure.toString();
+        return DeadLetterException.reasonIn(failure)
+                .map(reason -> deadLetter(one, reason))
+                .orElseGet(
+                        () ->
+                                isClosing
+                                        ? excuse(one, delayMillis, why)
+                                        : giveBack(one, delayMillis, why));
     }
 
     /**
@@ -388,6 +458,10 @@ public final class TopicGroup {
         return entries.stream().map(TakenEntry::receipt).toList();
     }
 
+    private static List<Receipt> receipts(List<TakenEntry> entries, String why) {
+        return entries.stream().map(entry -> entry.receipt().because(why)).toList();
+    }
+
     private static List<TakenEntry> lateOnes(List<TakenEntry> entries, Reply reply) {
         if (!(reply instanceof Reply.Entries some)) {
             return List.of();
@@ -403,6 +477,7 @@ public final class TopicGroup {
     /**
      * Runs a handler for each entry of a group. The handler may have several entries in flight. An
      * entry is acknowledged when the handler's future succeeds, and redelivered when it fails.
+     * Failing with a {@link DeadLetterException} makes it a dead letter instead.
      *
      * @return the worker, which runs until it is closed, and waits for this group if it does not
      *     exist yet

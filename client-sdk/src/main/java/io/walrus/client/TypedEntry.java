@@ -22,4 +22,12 @@ public record TypedEntry<K, V>(@Nullable K key, @Nullable V value, RecordEntry r
     public long topicOffset() {
         return raw.topicOffset();
     }
+
+    /**
+     * Returns the number of times that its group has delivered the entry, including this delivery.
+     * It is 0 for an entry from a reader or a table.
+     */
+    public int deliveries() {
+        return raw instanceof TakenEntry taken ? taken.deliveries() : 0;
+    }
 }

@@ -7,15 +7,23 @@ import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.CloseFuture;
 import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.deployment.DeploymentContext;
 import io.vertx.core.spi.tracing.VertxTracer;
 import java.lang.System.Logger.Level;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Operations on contexts that Vert.x's own clients use, but that its public API lacks. */
 public final class Contexts {
+
+    /** Less than the three seconds after which a closing client gives up on a handler. */
+    private static final int AWAITED_CALLER_MILLIS = 2_000;
+
+    private static final Object AWAITED = new Object();
 
     private Contexts() {}
 
@@ -110,10 +118,66 @@ public final class Contexts {
     /**
      * Like {@link #onCaller}, but only for a caller on an event loop. A worker verticle may block
      * on a close in its {@code stop} method, and a future on its own context would never complete.
+     *
+     * <p>If closing {@linkplain #markAwaited waits for the caller}, the caller may be waiting for
+     * this future in turn. It therefore succeeds early if the caller does not finish on its own.
      */
     public static Future<Void> closingOnCaller(Future<Void> closing) {
         Context caller = Vertx.currentContext();
-        return caller != null && caller.isEventLoopContext() ? on(caller, closing) : closing;
+        if (caller == null) {
+            return closing;
+        }
+        Future<Void> result = isAwaited(caller) ? orWhileAwaited(caller, closing) : closing;
+        return caller.isEventLoopContext() ? on(caller, result) : result;
+    }
+
+    private static Future<Void> orWhileAwaited(Context caller, Future<Void> closing) {
+        Promise<Void> first = Promise.promise();
+        closing.onComplete(first::tryComplete, first::tryFail);
+        within(eventLoopOf(caller), AWAITED_CALLER_MILLIS, closing)
+                .onSuccess(
+                        isClosed -> {
+                            if (!isClosed && isAwaited(caller)) {
+                                first.tryComplete();
+                            }
+                        });
+        return first.future();
+    }
+
+    /** Notes on the duplicated context of a handler whether closing is waiting for that handler. */
+    public static void markAwaited(Context handler, boolean isAwaited) {
+        ContextInternal.LOCAL_MAP.get(handler, ConcurrentHashMap::new).put(AWAITED, isAwaited);
+    }
+
+    private static boolean isAwaited(Context context) {
+        Map<Object, Object> locals = ContextInternal.LOCAL_MAP.get(context);
+        return locals != null && Boolean.TRUE.equals(locals.get(AWAITED));
+    }
+
+    /**
+     * Whether the undeployment of the context's verticle has begun or ended. Close hooks run only
+     * after its children and its {@code stop} method have finished, which may already close what it
+     * uses.
+     */
+    public static boolean isUndeploying(Context context) {
+        DeploymentContext deployment = ((ContextInternal) context).deployment();
+        if (deployment == null) {
+            // Vert.x forgets a deployment once it has ended.
+            return context.deploymentID() != null;
+        }
+        // Vert.x shows this state only by refusing a new child. Undeploying reads the children
+        // under
+        // the same lock, so it never sees the probe.
+        synchronized (deployment) {
+            boolean isRefused = !deployment.addChild(deployment);
+            deployment.removeChild(deployment);
+            return isRefused;
+        }
+    }
+
+    /** Returns a context of the same Vert.x instance that belongs to no verticle. */
+    public static Context outsideVerticles(Context context) {
+        return ((ContextInternal) context).owner().createEventLoopContext();
     }
 
     /** Returns the caller's context, or the given one if the caller has none. */

@@ -136,20 +136,24 @@ final class StoppingTest {
         if (closing == Closing.VERTICLE_WITH_A_SHARED_CLIENT) {
             // The worker finishes after its verticle, because the client stays open.
             BlockingGroup group = shared.blocking().group("jobs", "worker");
-            Awaitility.await().until(() -> group.report().taken() == 0);
+            Awaitility.await().until(() -> group.report().taken() == 1);
+            await(shared.close());
         }
-        if (closing == Closing.NODE || closing == Closing.VERTX) {
-            afterRestart(StoppingTest::assertDrained);
-        } else {
-            assertDrained(node().client().blocking());
+        switch (closing) {
+            case NODE, VERTX -> afterRestart(walrus -> assertDrained(walrus, "third"));
+            case CLIENT -> assertDrained(node().client().blocking(), "third");
+            // The third job may still be running, so no other worker gets it yet.
+            case VERTICLE_WITH_ITS_CLIENT, VERTICLE_WITH_A_SHARED_CLIENT ->
+                    assertDrained(node().client().blocking());
         }
         assertThat(reported)
                 .singleElement(THROWABLE)
                 .hasMessageContaining("gave back 1 entries whose handlers were still running");
     }
 
-    private static void assertDrained(BlockingClient walrus) {
-        assertThat(available(walrus, "worker")).containsExactly("third");
+    private static void assertDrained(BlockingClient walrus, String... availableJobs) {
+        assertThat(walrus.group("jobs", "worker").report().waiting()).isOne();
+        assertThat(available(walrus, "worker")).containsExactly(availableJobs);
         assertThat(available(walrus, "stream")).containsExactly("second", "third");
         assertThat(available(walrus, "publisher")).containsExactly("second", "third");
         assertThat(walrus.cursorOffset("jobs", "reader")).isEqualTo(3);
