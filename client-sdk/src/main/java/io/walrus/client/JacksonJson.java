@@ -31,8 +31,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The JSON codec. Only the classes named after Jackson may use Databind, which is optional.
  *
- * <p>A value is read back only if it has a class in a field where that class has no verdict yet. A
- * class that could lose a field never gets one, so that its harmless values are still accepted.
+ * <p>A value is read back unless each of its classes is known to be readable in the field that has
+ * it. A class that can lose a field is therefore checked in every value, so that its harmless
+ * values are still accepted.
  */
 final class JacksonJson<T> implements Codec<T> {
 
@@ -206,9 +207,12 @@ final class JacksonJson<T> implements Codec<T> {
             }
             Optional<String> lost;
             try {
+                if (!pairs.hasNew() && isWrittenAlike(value, json, copy)) {
+                    return;
+                }
                 var doubtful = new HashSet<Class<?>>();
                 lost = losses().lostField(value, copy, unknown, doubtful);
-                pairs.markReadable(concrete -> !doubtful.contains(concrete));
+                pairs.markReadableExcept(doubtful);
             } catch (IOException | RuntimeException failure) {
                 // A getter of the copy may need a transient field, so only a skipped field counts.
                 lost = misnamed.stream().findAny().or(() -> unknown.stream().findAny());
@@ -216,6 +220,13 @@ final class JacksonJson<T> implements Codec<T> {
             if (lost.isPresent()) {
                 throw refusal("the field '%s' would be lost".formatted(lost.get()), null);
             }
+        }
+
+        /** Only Kotlin's module sees every property of a Kotlin class. */
+        private boolean isWrittenAlike(T value, byte[] json, T copy) throws IOException {
+            ObjectWriter best = writer(mappers, mappers.best());
+            byte[] complete = mappers.kotlin() == null ? json : best.writeValueAsBytes(value);
+            return Arrays.equals(complete, best.writeValueAsBytes(copy));
         }
 
         private boolean isReducedToSuperclass(T value, Object read) {

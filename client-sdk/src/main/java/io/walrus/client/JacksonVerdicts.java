@@ -3,6 +3,7 @@ package io.walrus.client;
 import com.fasterxml.jackson.core.JsonStreamContext;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -35,6 +36,8 @@ final class JacksonVerdicts {
 
     private enum Verdict {
         READABLE,
+        /** It loses a field of some values. */
+        DOUBTFUL,
         WRITE_ONLY
     }
 
@@ -68,19 +71,21 @@ final class JacksonVerdicts {
         return new Pair(null, null, IDS.get(concrete));
     }
 
-    /** Collects the pairs of one value that have no verdict yet. */
+    /** Collects the pairs of one value that are not known to be readable. */
     final class OpenPairs implements BiConsumer<Class<?>, JsonStreamContext> {
 
         private final Map<Pair, Class<?>> open = new HashMap<>();
         private boolean isWriteOnly;
+        private boolean hasNew;
 
         @Override
         public void accept(Class<?> concrete, JsonStreamContext place) {
             Pair pair = pairOf(concrete, place);
             Verdict verdict = verdicts.get(pair);
-            if (verdict == null) {
+            if (verdict == null || verdict == Verdict.DOUBTFUL) {
                 open.put(pair, concrete);
             }
+            hasNew |= verdict == null;
             isWriteOnly |= verdict == Verdict.WRITE_ONLY;
         }
 
@@ -88,8 +93,13 @@ final class JacksonVerdicts {
             return !open.isEmpty() && !isWriteOnly;
         }
 
-        void markReadable(Predicate<Class<?>> which) {
-            mark(which, Verdict.READABLE);
+        boolean hasNew() {
+            return hasNew;
+        }
+
+        void markReadableExcept(Set<Class<?>> doubtful) {
+            mark(doubtful::contains, Verdict.DOUBTFUL);
+            mark(concrete -> !doubtful.contains(concrete), Verdict.READABLE);
         }
 
         void markWriteOnly(Class<?> type) {
