@@ -225,7 +225,7 @@ final class BackupJsonTest {
 
     private static List<String> manifestsOf(Release release) throws IOException {
         var manifests = new ArrayList<String>();
-        try (var zip = new ZipInputStream(open(release.commit() + "/backup.zip"), UTF_8)) {
+        try (var zip = new ZipInputStream(open(release.label() + "/backup.zip"), UTF_8)) {
             for (var entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 if (entry.getName().endsWith(".jsonl")) {
                     manifests.add(new String(zip.readAllBytes(), UTF_8));
