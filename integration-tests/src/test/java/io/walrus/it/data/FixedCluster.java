@@ -57,12 +57,14 @@ final class FixedCluster implements AutoCloseable {
     static final Path STORE = LINK.resolve("store");
 
     private final FileChannel turn;
+    private final Release release;
     private final String token;
     private final List<Member> nodes = new ArrayList<>();
     private final List<Wire> wires = new ArrayList<>();
 
-    private FixedCluster(FileChannel turn, String token) {
-        this.token = token;
+    private FixedCluster(FileChannel turn, Release release) {
+        this.release = release;
+        this.token = isSecured(release) ? TOKEN : "";
         this.turn = turn;
     }
 
@@ -115,7 +117,7 @@ final class FixedCluster implements AutoCloseable {
                         Path.of(System.getProperty("java.io.tmpdir"), "walrus-members.lock"),
                         StandardOpenOption.CREATE,
                         StandardOpenOption.WRITE);
-        var members = new FixedCluster(turn, isSecured(release) ? TOKEN : "");
+        var members = new FixedCluster(turn, release);
         try {
             turn.lock();
             Files.deleteIfExists(LINK);
@@ -179,6 +181,11 @@ final class FixedCluster implements AutoCloseable {
         return "127.83.%d.%d".formatted(count, id);
     }
 
+    /** Returns the release that has written the files, or is writing them. */
+    Release release() {
+        return release;
+    }
+
     List<String> addresses() {
         return nodes.stream().map(node -> "127.0.0.1:" + node.clientPort()).toList();
     }
@@ -226,6 +233,13 @@ final class FixedCluster implements AutoCloseable {
     /** Asks one node after the other. */
     String ask(int turnOf, String request) throws IOException {
         return wires.get(turnOf % wires.size()).ask(request);
+    }
+
+    /** As {@link #ask}, for a reply that is not text. */
+    byte[] askForBytes(int turnOf, String request) throws IOException {
+        Wire wire = wires.get(turnOf % wires.size());
+        wire.send(request);
+        return wire.receiveBytes();
     }
 
     /** Spreads the requests over the nodes, and sends them all before it waits for a reply. */

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.walrus.it.process.NodeUnderTest;
 import io.walrus.it.process.Wire;
+import io.walrus.it.released.Release;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.Tiering;
@@ -38,18 +39,6 @@ final class ObjectTopics {
     private static final String OFFLOAD = "remote.storage.enable=true local.retention.ms=0";
     private static final int SHEETS = 80;
     private static final int DAMAGED_SHEET = 9;
-
-    /** The number of uploaded entries in each tiered topic, including the {@link PackedTopics}. */
-    private static final Map<String, Integer> UPLOADED =
-            Map.of(
-                    "attached",
-                    3,
-                    "sliced",
-                    SHEETS - 1,
-                    "folded",
-                    PackedTopics.HISTORY.size(),
-                    "uploaded",
-                    1);
 
     private final FixedCluster members;
 
@@ -113,21 +102,39 @@ final class ObjectTopics {
     }
 
     private static void damageObjectWith(String value) throws IOException {
+        Path file = objectWith(value);
+        String bytes = Files.readString(file, ISO_8859_1);
+        Files.writeString(file, bytes.replace(value, "?".repeat(value.length())), ISO_8859_1);
+    }
+
+    static Path objectWith(String value) throws IOException {
         try (Stream<Path> files = Files.walk(FixedCluster.STORE)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                String bytes = Files.readString(file, ISO_8859_1);
-                if (bytes.contains(value)) {
-                    Files.writeString(
-                            file, bytes.replace(value, "?".repeat(value.length())), ISO_8859_1);
-                    return;
+                if (Files.readString(file, ISO_8859_1).contains(value)) {
+                    return file;
                 }
             }
         }
         throw new IOException("expected an object with the uncompressed text '" + value + "'");
     }
 
+    /** Returns the number of uploaded entries in each tiered topic of the cluster. */
+    private Map<String, Integer> uploaded() {
+        var counts = new HashMap<>(Map.of("attached", 3, "sliced", SHEETS - 1, "uploaded", 1));
+        counts.put("folded", PackedTopics.HISTORY.size());
+        if (members.release().isAtLeast(Release.V0_6_0)) {
+            counts.put("mirrored", PackedTopics.HISTORY.size());
+        }
+        return counts;
+    }
+
+    /** Waits until a catalog lists the topic's only entry. */
+    void awaitCatalogOf(String topic) {
+        eventually(() -> assertThat(entryCounts(renamedCluster())).containsEntry(topic, 1));
+    }
+
     void awaitCatalogs() {
-        eventually(() -> assertThat(entryCounts(renamedCluster())).isEqualTo(UPLOADED));
+        eventually(() -> assertThat(entryCounts(renamedCluster())).isEqualTo(uploaded()));
     }
 
     /** Checks the claims, and which objects the cluster may delete. */
@@ -165,7 +172,7 @@ final class ObjectTopics {
     /** Attaches everything that the release has uploaded to an empty cluster, and checks it. */
     void attachAndCheck() throws IOException {
         JsonNode released = renamedCluster();
-        assertThat(entryCounts(released)).isEqualTo(UPLOADED);
+        assertThat(entryCounts(released)).isEqualTo(uploaded());
         assertThat(released.findValues("gaps"))
                 .filteredOn(gaps -> !gaps.isEmpty())
                 .singleElement()

@@ -60,7 +60,8 @@ class ReleasedNodesTest {
                 "0.2.0/three-nodes-killed",
                 "0.3.0/three-nodes-killed",
                 "0.4.0/three-nodes-killed",
-                "0.5.0/three-nodes-killed"
+                "0.5.0/three-nodes-killed",
+                "0.6.0/three-nodes-killed"
             })
     void directoriesOfKilledNodesOpen(String name) throws Exception {
         findEverythingAndContinue(name);
@@ -72,7 +73,7 @@ class ReleasedNodesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0"})
+    @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"})
     void backupIsRestored(String label) throws Exception {
         release = Release.of(label);
         AcknowledgedEntries promised = promisedBy(release.label() + "/three-nodes-killed");
@@ -96,12 +97,26 @@ class ReleasedNodesTest {
         }
     }
 
+    /** Running nodes would write the checkpoints again, so this looks at the files. */
     @Test
-    void objectStoreOfALostClusterIsAttached() throws Exception {
-        release = Release.V0_5_0;
+    void metadataOfLevel12KeepsItsMeaning() throws Exception {
+        unpack("0.6.0/three-nodes-killed", file -> file.matches("(node1|store)/.*"));
+        try (ClusterRecovery killed = ClusterRecovery.open(dir.resolve("node1"))) {
+            CatalogedTopics.checkMetadata(killed.stored().state(), dir.resolve("store"));
+            CrashedJobs.checkMetadata(killed.stored().state());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0.5.0", "0.6.0"})
+    void objectStoreOfALostClusterIsAttached(String label) throws Exception {
+        release = Release.of(label);
         unpack(release.label() + "/three-nodes-killed", file -> !file.startsWith("node"));
         try (FixedCluster empty = FixedCluster.embed(release, dir, 1, RecordTopics::nodeFlags)) {
             new ObjectTopics(empty).attachAndCheck();
+            if (hasLevel12Formats()) {
+                new CatalogedTopics(empty).checkEntries();
+            }
         }
     }
 
@@ -114,6 +129,9 @@ class ReleasedNodesTest {
         Map<String, Map<String, String>> entries = entriesOf(promised);
         try (FixedCluster started = FixedCluster.embed(release, dir, promised.members(), flags)) {
             members = started;
+            if (hasLevel12Formats()) {
+                checkWhatBackupsOmit();
+            }
             findEverything(promised, TransactionalTopics.CURSOR_AT_KILL);
             if (hasPackedTopicsAndUsers()) {
                 new PackedTopics(members).checkBatchesAreWhole();
@@ -195,6 +213,21 @@ class ReleasedNodesTest {
             new ObjectTopics(members).check();
             new TenantTopics(members).check();
         }
+        if (hasLevel12Formats()) {
+            try (var keyed = new KeyedTopics(members)) {
+                keyed.check();
+            }
+            new CrashedJobs(members).check();
+            new CatalogedTopics(members).check();
+        }
+    }
+
+    private void checkWhatBackupsOmit() throws IOException {
+        new CatalogedTopics(members).checkDeletionStopsAnAttach();
+        new CrashedJobs(members).checkTakeoverIsNotRepeated();
+        try (var keyed = new KeyedTopics(members)) {
+            keyed.checkIndexIsUsed();
+        }
     }
 
     private boolean hasTransactions() {
@@ -207,6 +240,10 @@ class ReleasedNodesTest {
 
     private boolean hasObjectAndTenantTopics() {
         return release.isAtLeast(Release.V0_5_0);
+    }
+
+    private boolean hasLevel12Formats() {
+        return release.isAtLeast(Release.V0_6_0);
     }
 
     /** The directory that the release backed this cluster up to takes the next backup. */
@@ -265,6 +302,11 @@ class ReleasedNodesTest {
         if (hasObjectAndTenantTopics()) {
             expected.addAll(ObjectTopics.NAMES);
             expected.addAll(TenantTopics.NAMES);
+        }
+        if (hasLevel12Formats()) {
+            expected.addAll(KeyedTopics.NAMES);
+            expected.addAll(CrashedJobs.NAMES);
+            expected.addAll(CatalogedTopics.NAMES);
         }
         assertThat(JSON.readValue(ask("TOPICS"), String[].class))
                 .containsExactlyInAnyOrderElementsOf(expected);

@@ -67,17 +67,23 @@ final class ReleasedNodesWriter {
         Path backup = Files.createTempDirectory("released-backup");
         try (FixedCluster members =
                         FixedCluster.start(release, dir, NODES, RecordTopics::nodeFlags);
-                var records = new RecordTopics(members)) {
+                var records = new RecordTopics(members);
+                var keyed = new KeyedTopics(members)) {
             var writer = new ReleasedNodesWriter(dir, members);
             var packed = new PackedTopics(members);
             var objects = new ObjectTopics(members);
+            var cataloged = new CatalogedTopics(members);
             StoredPolicy.write(members);
             new TenantTopics(members).write();
             objects.write();
             packed.write();
             writer.writeAll();
             records.write(dir);
+            cataloged.write();
+            keyed.write();
+            new CrashedJobs(members).write();
             objects.sliceAndClaim();
+            CatalogedTopics.BlockedDeletion deletion = cataloged.blockDeletion();
             new AcknowledgedEntries(
                             NODES,
                             writer.topics,
@@ -92,12 +98,15 @@ final class ReleasedNodesWriter {
             var transactional = new TransactionalTopics(members);
             transactional.write();
             packed.awaitMerges();
+            cataloged.awaitMerge();
             writer.moveCursorsUntilThereAreSnapshots();
+            deletion.awaitBegun();
             objects.awaitCatalogs();
             transactional.moveCursorTo(TransactionalTopics.CURSOR_AT_BACKUP);
             members.run("backup", snapshots, "--with-passwords");
             transactional.moveCursorTo(TransactionalTopics.CURSOR_AT_KILL);
             members.kill();
+            deletion.unblockAfterKill();
         }
         pack(dir, to.resolve("three-nodes-killed.zip"));
         pack(backup, to.resolve("backup.zip"));
@@ -106,6 +115,8 @@ final class ReleasedNodesWriter {
             PackedTopics.checkSegments(killed.stored().state());
             ObjectTopics.checkMetadata(killed.stored().state());
             TenantTopics.checkMetadata(killed.stored().state());
+            CrashedJobs.checkMetadata(killed.stored().state());
+            CatalogedTopics.checkMetadata(killed.stored().state(), dir.resolve("store"));
             Files.write(
                     to.resolve("state.json"),
                     new MetadataCodec().encodeState(killed.stored().state()));

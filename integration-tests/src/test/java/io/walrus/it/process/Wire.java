@@ -58,11 +58,15 @@ public final class Wire implements AutoCloseable {
     }
 
     public String receive() throws IOException {
+        return new String(receiveBytes(), StandardCharsets.UTF_8);
+    }
+
+    public byte[] receiveBytes() throws IOException {
         var length = new byte[4];
         in.readFully(length);
         var body = new byte[ByteBuffer.wrap(length).order(ByteOrder.LITTLE_ENDIAN).getInt()];
         in.readFully(body);
-        return new String(body, StandardCharsets.UTF_8);
+        return body;
     }
 
     public String ask(String body) throws IOException {

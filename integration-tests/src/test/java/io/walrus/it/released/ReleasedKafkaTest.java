@@ -30,6 +30,7 @@ class ReleasedKafkaTest {
         lines.addAll(Release.V0_3_0.lines("kafka.txt"));
         lines.addAll(Release.V0_4_0.lines("kafka.txt"));
         lines.addAll(Release.V0_5_0.lines("kafka.txt"));
+        lines.addAll(Release.V0_6_0.lines("kafka.txt"));
         var released = new ArrayList<String>();
         for (String line : lines) {
             String[] cells = line.split(" +");

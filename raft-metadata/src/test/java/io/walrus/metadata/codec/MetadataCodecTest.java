@@ -202,7 +202,7 @@ final class MetadataCodecTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0.2.0, 8", "0.3.0, 9", "0.4.0, 10", "0.5.0, 11"})
+    @CsvSource({"0.2.0, 8", "0.3.0, 9", "0.4.0, 10", "0.5.0, 11", "0.6.0, 12"})
     void snapshotThatUsesAllFeaturesOfAReleaseIsWrittenAsReleased(String release, int level)
             throws IOException {
         try (InputStream released =
