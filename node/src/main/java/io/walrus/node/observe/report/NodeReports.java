@@ -229,7 +229,10 @@ public final class NodeReports {
         return JsonText.encode(greeting.addTo(ReportJson.write(hello)));
     }
 
-    /** HELLO needs no login, so it must not reveal the id, from which nodes derive their token. */
+    /**
+     * HELLO needs no login, so it must not reveal the id, from which nodes derive their token. The
+     * formula must never change, because a client of 0.6.0 can freeze when it sees a new result.
+     */
     private String fingerprint() {
         byte[] name = ("fingerprint:" + status.view().clusterId()).getBytes(StandardCharsets.UTF_8);
         return Long.toHexString(UUID.nameUUIDFromBytes(name).getLeastSignificantBits());

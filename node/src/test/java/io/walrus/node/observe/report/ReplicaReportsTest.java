@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.vertx.core.json.JsonObject;
 import io.walrus.internal.NodeGreeting;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.NodeMetadata;
@@ -63,6 +64,21 @@ class ReplicaReportsTest {
 
         status.sickNodes().setOwn(status.raft().nodeId(), Optional.of(Sickness.LINK_BROKEN));
         assertThat(reports.hello(false, List.of(), false)).contains("\"sick\":true");
+    }
+
+    /** A client of 0.6.0 can freeze if these differ from what a node of its release reports. */
+    @Test
+    void fingerprintAndClientAddressesAreThoseOf060AtEveryLevel() {
+        status.view = clusterOfThree(3, new Placement(1, List.of(1, 2, 3)));
+        for (int level = FeatureLevel.RESILIENCE; level <= FeatureLevel.NEWEST; level++) {
+            status.view = status.view.apply(new MetadataCommand.UseFeatureLevel(level)).next();
+
+            assertThat(reports.metrics())
+                    .contains("\"feature_level\":" + level)
+                    .contains("\"cluster_fingerprint\":\"a8a69fa8243cbf66\"")
+                    .contains("\"client_addr\":\"h:1\"", "\"client_addr\":\"h:2\"")
+                    .contains("\"client_addr\":\"h:3\"");
+        }
     }
 
     @Test
