@@ -7,10 +7,8 @@ import io.walrus.it.history.HistoryRecorder;
 import io.walrus.it.history.HistoryRecorder.PutCall;
 import io.walrus.it.history.Operation;
 import io.walrus.it.history.Place;
-import java.io.File;
 import java.io.IOException;
 import java.io.Writer;
-import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Map;
@@ -66,32 +64,17 @@ final class ReleasedWriter implements AutoCloseable {
         this.pauseNanos = pauseNanos;
         this.timeoutMillis = timeoutMillis;
         this.process =
-                new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                "-Xmx128m",
-                                "-XX:TieredStopAtLevel=1",
-                                "-cp",
-                                jar + File.pathSeparator + ownClasses(),
-                                LineAppender.class.getName(),
-                                addresses,
-                                topic,
-                                Integer.toString(timeoutMillis),
-                                token)
-                        .redirectError(ProcessBuilder.Redirect.INHERIT)
-                        .start();
+                ClientProcess.start(
+                        jar,
+                        LineAppender.class,
+                        addresses,
+                        topic,
+                        Integer.toString(timeoutMillis),
+                        token);
         writer.setDaemon(true);
         writer.start();
         reader.setDaemon(true);
         reader.start();
-    }
-
-    private static Path ownClasses() {
-        try {
-            return Path.of(
-                    LineAppender.class.getProtectionDomain().getCodeSource().getLocation().toURI());
-        } catch (URISyntaxException impossible) {
-            throw new IllegalStateException(impossible);
-        }
     }
 
     private void write() {

@@ -47,6 +47,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -66,7 +67,10 @@ import org.junit.jupiter.api.io.TempDir;
  * cluster requires a token throughout, and gets a user at level 10. With 0.4.0, the cluster is at
  * level 10, so batches stay compressed, and a {@link TieredLedger} runs too, whose history is
  * attached once the level is raised. With 0.5.0, a share group consumes the batches, and each mix
- * of versions attaches that history.
+ * of versions attaches that history. With 0.6.0, each mix also loads a key from a topic that grows.
+ *
+ * <p>From 0.2.0 on, a {@link TypedClient} of today runs until the feature level has been raised,
+ * and so does one of the release if that has typed topics.
  *
  * <p>The tests of all releases but the newest have the tag {@code upgrades}.
  *
@@ -90,6 +94,10 @@ class RollingUpgradeTest {
 
     private static final long KAFKA_PAUSE_NANOS = 700_000_000;
     private static final int KEYS = 20;
+
+    /** This key is in another partition among four than among two. */
+    private static final String MOVING_KEY = "bob";
+
     private static final int STOPPED = 143;
     private static final List<String> TOPICS = List.of("apples", "pears");
 
@@ -118,34 +126,50 @@ class RollingUpgradeTest {
     /** Each waits until one kind of client has made progress. */
     private final List<Runnable> awaitClients = new ArrayList<>();
 
+    private final List<TypedClient> typedClients = new ArrayList<>();
+
+    @AfterEach
+    void endTypedClients() {
+        typedClients.forEach(TypedClient::close);
+    }
+
     @Test
-    void sixthReleaseIsUpgradedAndRolledBackWithShareGroupsAndAttachedTopics() throws Exception {
-        Path released = jarOf(Release.V0_5_0);
-        try (var nodes = startWithObjectStore(released);
-                var transactions = new TransactionsAfterUpgrade(nodes)) {
-            TieredLedger ledger = newLedger(released);
-            addTransactionsAndCompaction(transactions, released);
-            BatchesAfterUpgrade batches = newBatches();
-            run(released, "group", "create", BatchesAfterUpgrade.TOPIC, "sharing");
-            batches.roundTripThrough("sharing");
-            awaitClients.add(ledger::appendAndCheck);
-            awaitClients.add(() -> batches.roundTripThrough("sharing"));
-            awaitClients.add(() -> ledger.attachWithEitherVersion(store()));
+    void version060IsUpgradedAndRolledBackWithGrownTopics() throws Exception {
+        Path released = jarOf(Release.V0_6_0);
+        try (var nodes = startWithObjectStore(released)) {
+            run(released, "topic", "create", "accounts", "--partitions=2");
+            var events = new ArrayList<String>();
+            awaitClients.add(() -> addEventAndLoad(released, events));
+            awaitClients.add(this::repeatTakeover);
+            Set<String> identity = identityAt(1);
+            Runnable checkIdentity = () -> checkAllNodesReport(identity);
+            awaitClients.add(checkIdentity);
 
-            upgradeAndRollBack(Release.V0_5_0, released);
+            upgradeWithShareGroupsAndAttachedTopics(Release.V0_6_0, released, 12);
 
-            cluster.ids().forEach(this::upgrade);
-            raiseTheLevelFrom(11);
-            ledger.appendAndCheck();
-            batches.roundTripThrough("sharing");
-            ledger.attachAndCheck(store());
-            cluster.passed();
+            // A client asks for the members again only when it has lost one.
+            upgrade(2);
+            checkIdentity.run();
+            addEventAndLoad(released, events);
+            finishTypedClients();
+            nodes.passed();
         }
     }
 
     @Test
     @Tag("upgrades")
-    void fifthReleaseIsUpgradedAndRolledBackWithUsersAndTieredTopics() throws Exception {
+    void version050IsUpgradedAndRolledBackWithShareGroupsAndAttachedTopics() throws Exception {
+        Path released = jarOf(Release.V0_5_0);
+        try (var nodes = startWithObjectStore(released)) {
+            upgradeWithShareGroupsAndAttachedTopics(Release.V0_5_0, released, 11);
+            finishTypedClients();
+            nodes.passed();
+        }
+    }
+
+    @Test
+    @Tag("upgrades")
+    void version040IsUpgradedAndRolledBackWithUsersAndTieredTopics() throws Exception {
         Path released = jarOf(Release.V0_4_0);
         try (var nodes = startWithObjectStore(released);
                 var transactions = new TransactionsAfterUpgrade(nodes)) {
@@ -163,13 +187,14 @@ class RollingUpgradeTest {
             raiseTheLevelFrom(10);
             ledger.appendAndCheck();
             ledger.attachAndCheck(store());
+            finishTypedClients();
             cluster.passed();
         }
     }
 
     @Test
     @Tag("upgrades")
-    void fourthReleaseIsUpgradedAndRolledBackWithOpenTransactions() throws Exception {
+    void version030IsUpgradedAndRolledBackWithOpenTransactions() throws Exception {
         Path released = jarOf(Release.V0_3_0);
         try (var nodes = FaultyCluster.startWithKafkaAndTokens(3, dir, useLighterLoad(), released);
                 var transactions = new TransactionsAfterUpgrade(nodes)) {
@@ -194,13 +219,14 @@ class RollingUpgradeTest {
                     released, TransactionsAfterUpgrade.TOPIC, transactions.commitAndBeginNext());
             run(released, "backup", dir.resolve("backup").toString());
             createUserAndRestart();
+            finishTypedClients();
             cluster.passed();
         }
     }
 
     @Test
     @Tag("upgrades")
-    void thirdReleaseIsUpgradedAndRolledBackUnderLoad() throws Exception {
+    void version020IsUpgradedAndRolledBackUnderLoad() throws Exception {
         Path released = jarOf(Release.V0_2_0);
         // This release can hand a topic back and forth between two nodes, so the third never leads.
         var environment = new HashMap<String, String>(SMALL_SEGMENTS);
@@ -227,13 +253,14 @@ class RollingUpgradeTest {
                 upgradeAndRaiseTheLevel(transactions);
                 useTransactions(transactions, released);
             }
+            finishTypedClients();
             cluster.passed();
         }
     }
 
     @Test
     @Tag("upgrades")
-    void secondReleaseIsUpgradedAndRolledBackUnderLoadAndThenStoresRecords() throws Exception {
+    void commitEe2936dIsUpgradedAndRolledBackUnderLoadAndThenStoresRecords() throws Exception {
         Path released = jarOf(Release.EE2936D);
         try (var nodes = FaultyCluster.start(3, dir, SMALL_SEGMENTS, released)) {
             cluster = nodes;
@@ -245,7 +272,7 @@ class RollingUpgradeTest {
 
     @Test
     @Tag("upgrades")
-    void firstReleaseIsUpgradedAndRolledBackUnderLoadAndThenGetsReplicas() throws Exception {
+    void commitB1f7decIsUpgradedAndRolledBackUnderLoadAndThenGetsReplicas() throws Exception {
         Path released = jarOf(Release.B1F7DEC);
         try (var nodes = FaultyCluster.start(3, dir, SMALL_SEGMENTS, released)) {
             cluster = nodes;
@@ -253,6 +280,95 @@ class RollingUpgradeTest {
             upgradeAndAddReplicas();
             cluster.passed();
         }
+    }
+
+    private void upgradeWithShareGroupsAndAttachedTopics(Release release, Path released, int level)
+            throws Exception {
+        try (var transactions = new TransactionsAfterUpgrade(cluster)) {
+            TieredLedger ledger = newLedger(released);
+            addTransactionsAndCompaction(transactions, released);
+            BatchesAfterUpgrade batches = newBatches();
+            run(released, "group", "create", BatchesAfterUpgrade.TOPIC, "sharing");
+            batches.roundTripThrough("sharing");
+            awaitClients.add(ledger::appendAndCheck);
+            awaitClients.add(() -> batches.roundTripThrough("sharing"));
+            awaitClients.add(() -> ledger.attachWithEitherVersion(store()));
+
+            upgradeAndRollBack(release, released);
+
+            cluster.ids().forEach(this::upgrade);
+            raiseTheLevelFrom(level);
+            ledger.appendAndCheck();
+            batches.roundTripThrough("sharing");
+            ledger.attachAndCheck(store());
+        }
+    }
+
+    /** The topic grows while two of the three nodes are upgraded, which moves this key. */
+    private void addEventAndLoad(Path released, List<String> events) {
+        if (events.size() == 1) {
+            awaitOk("PARTS accounts 4");
+        }
+        List<Path> jars = List.of(released, WalrusJar.path());
+        String event = "event " + events.size();
+        run(jars.get(events.size() % 2), "put", "accounts", "--record-key=" + MOVING_KEY, event);
+        events.add(event);
+        for (Path jar : jars) {
+            assertThat(values(jar, "accounts", "--record-key=" + MOVING_KEY)).isEqualTo(events);
+        }
+    }
+
+    /** The id has a new epoch if a coordinator forgets which instance has taken it. */
+    private void repeatTakeover() {
+        String reply =
+                await().until(
+                                () -> cluster.ask(1, "TXINIT repeated 60000 4711"),
+                                text -> text.startsWith("{"));
+        assertThat(new JsonObject(reply).getInteger("epoch")).isZero();
+    }
+
+    /** The client of 0.6.0 can freeze when the fingerprint or a member's address changes. */
+    private void checkAllNodesReport(Set<String> identity) {
+        assertThat(cluster.ids()).map(this::identityAt).containsOnly(identity);
+    }
+
+    private Set<String> identityAt(int node) throws IOException {
+        var metrics = new JsonObject(cluster.ask(node, "METRICS"));
+        var identity = new HashSet<>(Set.of(metrics.getString("cluster_fingerprint")));
+        JsonObject members =
+                metrics.getJsonObject("membership_config")
+                        .getJsonObject("membership")
+                        .getJsonObject("nodes");
+        for (String id : members.fieldNames()) {
+            identity.add(id + " at " + members.getJsonObject(id).getString("client_addr"));
+        }
+        return identity;
+    }
+
+    private void startTypedClient(String name, Path jar, Path released) throws IOException {
+        for (String topic : TypedClient.topicsOf(name)) {
+            run(released, "topic", "create", topic, "--partitions=" + TypedClient.PARTITIONS);
+            run(released, "group", "create", topic, TypedProgram.GROUP, "--by-key");
+        }
+        typedClients.add(new TypedClient(name, jar, addresses(), cluster.token()));
+    }
+
+    private void finishTypedClients() throws IOException {
+        assertThat(typedClients).isNotEmpty();
+        for (TypedClient client : typedClients) {
+            client.awaitProgress();
+            client.finishAndCheck(topic -> values(WalrusJar.path(), topic));
+        }
+    }
+
+    private List<String> values(Path jar, String topic, String... options) {
+        var words = new ArrayList<>(List.of("tail", topic, "--from=beginning"));
+        words.addAll(List.of(options));
+        return await().until(
+                        () -> cli(jar, words.toArray(String[]::new)), tail -> tail.exitCode() == 0)
+                .out()
+                .lines()
+                .toList();
     }
 
     /**
@@ -270,6 +386,7 @@ class RollingUpgradeTest {
         Map<String, String> environment = useLighterLoad();
         environment.put("WALRUS_OBJECT_STORE", Files.createDirectory(store()).toString());
         cluster = FaultyCluster.startWithKafkaAndTokens(3, dir, environment, released);
+        Files.writeString(dir.resolve("token"), cluster.token());
         return cluster;
     }
 
@@ -278,7 +395,6 @@ class RollingUpgradeTest {
     }
 
     private TieredLedger newLedger(Path released) throws IOException {
-        Files.writeString(dir.resolve("token"), cluster.token());
         var ledger = new TieredLedger(cluster, released, dir);
         ledger.create();
         ledger.appendAndCheck();
@@ -335,6 +451,12 @@ class RollingUpgradeTest {
             for (String topic : TOPICS) {
                 awaitOk("REGISTER " + topic);
             }
+            if (release.isAtLeast(Release.V0_2_0)) {
+                startTypedClient("current", today, released);
+            }
+            if (release.isAtLeast(Release.V0_4_0)) {
+                startTypedClient("released", released, released);
+            }
             // The released client's process takes one line for each value, so these have no key.
             var unkeyed = new AtomicInteger();
             try (var load = new RecordedClients(cluster, recorder, TOPICS, hasGroups ? KEYS : 0);
@@ -366,6 +488,7 @@ class RollingUpgradeTest {
                 }
                 // The upgrade must find entries that the release has written.
                 TOPICS.forEach(this::awaitSealedEntries);
+                typedClients.forEach(TypedClient::awaitProgress);
 
                 // Every node takes its turn as the leader once in each mix of versions. The other
                 // steps mix nothing or repeat a mix, so only the replaced node has to lead.
@@ -636,6 +759,7 @@ class RollingUpgradeTest {
         recorder.mustWork(what);
         awaitLedBy(leaders);
         awaitClients.forEach(Runnable::run);
+        typedClients.forEach(TypedClient::awaitProgress);
         if (machine.longestMillis() > MachineMonitor.LEASE_SPARE_MILLIS) {
             tell("[WARN] this machine was too busy to judge failures after the " + what);
             recorder.withdrawMustWork();
