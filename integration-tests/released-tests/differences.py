@@ -35,7 +35,10 @@ class Difference:
     text: str
 
     def explains(self, result: Result, api: set[str]) -> bool:
-        if result.outcome != "FAILED" or result.short_name != self.test or self.text not in one_line(result.detail):
+        names = {result.short_name}
+        if self.kind == "Internal":
+            names.add(result.short_name.partition("#")[0])
+        if result.outcome != "FAILED" or self.test not in names or self.text not in one_line(result.detail):
             return False
         link_errors = LINK_ERROR.findall(result.detail)
         if self.kind == "Internal":

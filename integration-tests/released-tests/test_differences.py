@@ -30,6 +30,12 @@ class DifferencesTest(unittest.TestCase):
         self.assertTrue(accepts("Internal", "NoSuchMethodError: 'void io.walrus.Open.hidden(int)'"))
         self.assertFalse(accepts("Internal", "AssertionError: got 1"))
 
+    def test_entry_of_a_class_covers_only_link_errors_of_internal_classes(self) -> None:
+        self.assertTrue(accepts("Internal", "NoClassDefFoundError: io/walrus/Hidden", "ATest: Error"))
+        self.assertFalse(accepts("Internal", "NoClassDefFoundError: io/walrus/Open", "ATest: Error"))
+        for kind in "Internal", "Corrected":
+            self.assertFalse(accepts(kind, "AssertionError: got 1", "ATest: Error"), kind)
+
     def test_no_entry_excuses_a_link_error_in_the_api(self) -> None:
         for failure in ("NoClassDefFoundError: io/walrus/Open", "NoSuchMethodError: 'void io.walrus.Open.put(int)'",
                         "NoSuchMethodError: 'void io.walrus.Open.<init>(int)'", "NoSuchFieldError: LIMIT"):
