@@ -37,6 +37,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /**
@@ -47,6 +48,7 @@ import org.awaitility.Awaitility;
 final class TypedApplication {
 
     private static final int TOPICS = 4;
+    private static final int QUIET_TOPICS = 3;
     private static final int KEYS = 5;
     private static final int PAUSE_MILLIS = 100;
     private static final int BLOCKED_SECONDS = 30;
@@ -66,6 +68,10 @@ final class TypedApplication {
     private final WalrusClient client;
     private final int timeoutMillis;
     private final List<TypedTopic<String, Integer>> appended;
+
+    /** Their producers are idle during most faults, and so keep outdated connections. */
+    private final List<TypedTopic<String, Integer>> quiet;
+
     private final TypedTopic<String, Integer> orders;
     private final TypedTopic<String, Integer> results;
     private final TypedTopic<String, Integer> counters;
@@ -76,6 +82,7 @@ final class TypedApplication {
     private final Set<Integer> worked = new HashSet<>();
     private final List<String> violations = new ArrayList<>();
     private int workedAtomically;
+    private int quietTurns;
     private boolean isStopped;
 
     /** The calling thread must have created the client, so that both have the same context. */
@@ -89,6 +96,7 @@ final class TypedApplication {
         this.eventLoop = thread.join();
         this.orders = topic("orders-0");
         this.appended = IntStream.range(0, TOPICS).mapToObj(n -> topic("orders-" + n)).toList();
+        this.quiet = IntStream.range(0, QUIET_TOPICS).mapToObj(n -> topic("quiet-" + n)).toList();
         this.results = topic("results");
         this.counters = topic("counters");
         this.events = topic("events");
@@ -104,6 +112,7 @@ final class TypedApplication {
             int partitions = n % 2 == 0 ? 3 : 1;
             retried(() -> topic.create(partitions));
         }
+        quiet.forEach(topic -> retried(() -> topic.create(6)));
         retried(results::create);
         retried(() -> events.create(2));
         retried(() -> counters.create(1, new TopicOptions().setCompacted(true)));
@@ -139,27 +148,35 @@ final class TypedApplication {
                 .exceptionHandler(retried -> {});
         table.exceptionHandler(failure -> violations.add("the table ended: " + failure));
         for (TypedTopic<String, Integer> topic : appended) {
-            repeat(
-                    topic.name(),
-                    Integer.MAX_VALUE,
-                    n -> withinTimeout(topic.append("k" + n % KEYS, n)));
+            repeat(topic.name(), Integer.MAX_VALUE, n -> append(topic, n));
         }
+        quiet.forEach(this::appendUnderEveryKey);
         repeat("updates", 1, n -> table.update("total", old -> old == null ? 1 : old + 1));
         repeat("decisions", 1, n -> events.decide("ada", history -> List.of(history.size())));
     }
 
     private void repeat(String name, int pendingMax, IntFunction<Future<?>> call) {
-        var mine = new Calls();
-        calls.put(name, mine);
+        Calls mine = callsOf(name);
         vertx.setPeriodic(
                 PAUSE_MILLIS,
                 timer -> {
                     if (!isStopped && mine.pending.size() < pendingMax) {
-                        int n = mine.count++;
-                        mine.pending.add(n);
-                        call.apply(n).onComplete(outcome -> onOutcome(name, mine, n, outcome));
+                        make(name, call);
                     }
                 });
+    }
+
+    private void appendUnderEveryKey(TypedTopic<String, Integer> topic) {
+        for (int key = 0; key < KEYS; key++) {
+            make(topic.name(), n -> append(topic, n));
+        }
+    }
+
+    private void make(String name, IntFunction<Future<?>> call) {
+        Calls mine = callsOf(name);
+        int n = mine.count++;
+        mine.pending.add(n);
+        call.apply(n).onComplete(outcome -> onOutcome(name, mine, n, outcome));
     }
 
     private void onOutcome(String name, Calls mine, int n, AsyncResult<?> outcome) {
@@ -176,7 +193,8 @@ final class TypedApplication {
     }
 
     /** The timers share the client's event loop, so a slow machine delays its timeouts too. */
-    private Future<?> withinTimeout(Future<?> append) {
+    private Future<?> append(TypedTopic<String, Integer> topic, int n) {
+        Future<?> append = topic.append("k" + n % KEYS, n);
         vertx.timer(timeoutMillis * 5L / 4)
                 .compose(due -> vertx.timer(timeoutMillis / 4))
                 .onSuccess(
@@ -197,7 +215,8 @@ final class TypedApplication {
     void awaitProgress(String cause) {
         List<Integer> before = onEventLoop(this::consumed);
         awaitAppends(cause);
-        awaitCalls(cause, name -> !name.startsWith("orders"), 1);
+        awaitCalls(cause, Set.of("updates", "decisions")::contains, 1);
+        context.runOnContext(turn -> appendUnderEveryKey(quiet.get(quietTurns++ % QUIET_TOPICS)));
         await(
                 "the reader and the workers after " + cause,
                 () ->
@@ -230,15 +249,20 @@ final class TypedApplication {
     }
 
     private Calls callsOf(String name) {
-        return Objects.requireNonNull(calls.get(name));
+        return calls.computeIfAbsent(name, first -> new Calls());
     }
 
     void stopAndCheck() {
-        onEventLoop(() -> isStopped = true);
+        context.runOnContext(
+                turn -> {
+                    quiet.forEach(this::appendUnderEveryKey);
+                    isStopped = true;
+                });
         await(
                 "the last calls",
                 () -> calls.values().stream().allMatch(mine -> mine.pending.isEmpty()));
-        appended.forEach(topic -> checkAppends(callsOf(topic.name()), stored(topic)));
+        Stream.concat(appended.stream(), quiet.stream())
+                .forEach(topic -> checkAppends(callsOf(topic.name()), stored(topic)));
 
         List<Integer> all = valuesOf(stored(orders));
         await("the reader", () -> read.size() >= all.size());
