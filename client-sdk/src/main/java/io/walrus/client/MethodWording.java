@@ -131,7 +131,8 @@ final class MethodWording {
             case GROUPDEL -> "TopicGroup.delete";
             case TAKE, TAKER, TAKEANY -> "TopicGroup.take";
             case ACK -> "TopicGroup.acknowledge";
-            case GIVEBACK -> "TopicGroup.giveBack";
+            case GIVEBACK, EXCUSE -> "TopicGroup.giveBack";
+            case REJECT -> "TopicGroup.deadLetter";
             case EXTEND -> "TopicGroup.extend";
             case REDRIVE -> "TopicGroup.redrive";
             case TXINIT, TXEND -> "transaction";

@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,16 +84,16 @@ final class ConnectionRouter
 
     /** The requests of workers and transactions, whose deadlines keep running on the node. */
     private static final Set<Verb> URGENT =
-            EnumSet.of(
-                    Verb.EXTEND,
-                    Verb.ACK,
-                    Verb.GIVEBACK,
-                    Verb.TXINIT,
-                    Verb.TXAPPEND,
-                    Verb.TXCURSOR,
-                    Verb.TXACK,
-                    Verb.TXEND,
-                    Verb.TXSTATE);
+            Stream.concat(
+                            RequestOrder.OF_HELD_ENTRIES.stream(),
+                            Stream.of(
+                                    Verb.TXINIT,
+                                    Verb.TXAPPEND,
+                                    Verb.TXCURSOR,
+                                    Verb.TXACK,
+                                    Verb.TXEND,
+                                    Verb.TXSTATE))
+                    .collect(Collectors.toUnmodifiableSet());
 
     private static final String LOOKUPS = "lookups";
 

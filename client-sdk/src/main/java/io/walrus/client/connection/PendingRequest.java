@@ -62,8 +62,8 @@ final class PendingRequest {
     /** Returns whether it is a take, or concerns taken entries outside a transaction. */
     boolean isWork() {
         return switch (command.verb()) {
-            case TAKE, TAKER, TAKEANY, ACK, GIVEBACK, EXTEND -> true;
-            default -> false;
+            case TAKE, TAKER, TAKEANY -> true;
+            default -> RequestOrder.OF_HELD_ENTRIES.contains(command.verb());
         };
     }
 

@@ -3,6 +3,7 @@ package io.walrus.client.connection;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Verb;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -19,6 +20,10 @@ import java.util.stream.Stream;
  */
 final class RequestOrder<C> {
 
+    /** These concern entries that a worker holds, outside a transaction. */
+    static final Set<Verb> OF_HELD_ENTRIES =
+            EnumSet.of(Verb.ACK, Verb.GIVEBACK, Verb.EXCUSE, Verb.REJECT, Verb.EXTEND);
+
     enum Category {
         READ,
         WORK,
@@ -31,9 +36,12 @@ final class RequestOrder<C> {
             if (command.waitMillis() > 0) {
                 return OTHER;
             }
+            if (OF_HELD_ENTRIES.contains(command.verb())) {
+                return WORK;
+            }
             return switch (command.verb()) {
                 case FETCH, READ, READT, READR, READX, READZ, READKEY, HISTORY, TXREAD -> READ;
-                case TAKE, TAKER, ACK, GIVEBACK, EXTEND -> WORK;
+                case TAKE, TAKER -> WORK;
                 case GET, GETB, GETM, GETR, PEEK -> SHARED_CURSOR;
                 case COMMIT, SEEK -> COMMIT;
                 default -> command.verb().group() == Verb.Group.READ_ONLY ? QUERY : OTHER;

@@ -2,8 +2,11 @@ package io.walrus.client.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.client.connection.RequestOrder.Category;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Receipt;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class RequestOrderTest {
@@ -22,6 +25,16 @@ final class RequestOrderTest {
         assertThat(order.mayStart(DELETE, "one")).isTrue();
         ticket.release();
         assertThat(order.mayStart(DELETE, "two")).isTrue();
+    }
+
+    @Test
+    void rejectionsAndExcusesGoToTheLeaderLikeOtherWork() {
+        var receipts = List.of(new Receipt(1, 0, 1));
+
+        assertThat(Category.of(new GroupCommand.Reject("t", "g", receipts)))
+                .isEqualTo(Category.WORK);
+        assertThat(Category.of(new GroupCommand.Excuse("t", "g", 0, receipts)))
+                .isEqualTo(Category.WORK);
     }
 
     @Test
