@@ -7,6 +7,7 @@ import io.vertx.core.Vertx;
 import io.walrus.client.ClientMetrics.Outcome;
 import io.walrus.client.RunningHandlers.Call;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.client.common.ClientLog;
 import io.walrus.client.common.Contexts;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand.GiveBack;
@@ -436,7 +437,7 @@ public final class GroupWorker {
         if (current != null) {
             Contexts.post(where, () -> current.handle(failure));
         } else {
-            PullLoop.LOGGER.log(Level.WARNING, "The worker of " + group + " " + what, failure);
+            ClientLog.LOGGER.log(Level.WARNING, "The worker of " + group + " " + what, failure);
         }
     }
 

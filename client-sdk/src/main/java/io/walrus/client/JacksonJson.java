@@ -16,6 +16,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.JacksonDefaults.Mappers;
 import io.walrus.client.JacksonProperties.Kind;
 import io.walrus.client.JacksonVerdicts.OpenPairs;
+import io.walrus.client.common.ClientLog;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Modifier;
@@ -268,7 +269,7 @@ final class JacksonJson<T> implements Codec<T> {
                 throw refusal(reasonOf(failure), failure);
             }
             if (!hasWarned.getAndSet(true)) {
-                PullLoop.LOGGER.log(
+                ClientLog.LOGGER.log(
                         Level.WARNING,
                         "Codec.json writes {0}, but a reader of that type will fail until you use a record or add @JsonCreator: {1}",
                         declared.toCanonical(),

@@ -5,6 +5,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.common.ClientLog;
 import io.walrus.client.common.Contexts;
 import io.walrus.client.common.NodeConnection;
 import io.walrus.protocol.RecordCommand;
@@ -233,7 +234,7 @@ final class MergedReads {
         }
         metrics.retried(ClientMetrics.Retry.READ);
         long millis = policy.pauseMillis(failure, turn.retries++);
-        PullLoop.LOGGER.log(
+        ClientLog.LOGGER.log(
                 Level.DEBUG,
                 () -> "A partition will be read again in %d ms: %s".formatted(millis, failure));
         readLater(turn, millis);

@@ -31,8 +31,6 @@ final class PullLoop<T> {
         void onStall(Throwable failure);
     }
 
-    static final System.Logger LOGGER = ClientLog.LOGGER;
-
     /** A rollover or a reconnect is over after fewer failures than this. */
     private static final int STALL_RETRIES = 15;
 
@@ -130,7 +128,7 @@ final class PullLoop<T> {
         }
         metrics.retried(ClientMetrics.Retry.READ);
         long pauseMillis = policy.pauseMillis(failure, earlier);
-        LOGGER.log(
+        ClientLog.LOGGER.log(
                 Level.DEBUG,
                 () -> "The %s will retry in %d ms: %s".formatted(name, pauseMillis, failure));
         retryTimer =

@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.walrus.client.WalrusClientException.Kind;
+import io.walrus.client.common.ClientLog;
 import io.walrus.client.common.Contexts;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
@@ -201,7 +202,7 @@ final class PullStream<T> implements PullLoop.Owner<T> {
         long room = source.room();
         if (room <= 0 && !hasWarnedOfLimit) {
             hasWarnedOfLimit = true;
-            PullLoop.LOGGER.log(
+            ClientLog.LOGGER.log(
                     Level.WARNING,
                     "The {0} has reached its limit of unconfirmed entries, and waits for its"
                             + " subscriber. Call confirm() or reject() on every delivery.",
@@ -230,7 +231,7 @@ final class PullStream<T> implements PullLoop.Owner<T> {
     public void onStall(Throwable cause) {
         // The other streams give up eventually, and then report the failure.
         if (policy.scope() == RetryPolicy.Scope.GROUP) {
-            PullLoop.LOGGER.log(
+            ClientLog.LOGGER.log(
                     Level.WARNING,
                     () ->
                             "The %s cannot take entries and keeps retrying: %s"
@@ -363,7 +364,7 @@ final class PullStream<T> implements PullLoop.Owner<T> {
     /** A stream that has failed reports its own cause, which explains this one too. */
     private void warnOfCleanup(Throwable cause) {
         if (isCancelled || isDrained()) {
-            PullLoop.LOGGER.log(
+            ClientLog.LOGGER.log(
                     Level.WARNING,
                     "The {0} could not store its progress as it stopped, so entries may be redelivered: {1}",
                     name,

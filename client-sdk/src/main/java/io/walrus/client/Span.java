@@ -6,6 +6,7 @@ import io.vertx.core.spi.tracing.SpanKind;
 import io.vertx.core.spi.tracing.TagExtractor;
 import io.vertx.core.spi.tracing.VertxTracer;
 import io.vertx.core.tracing.TracingPolicy;
+import io.walrus.client.common.ClientLog;
 import io.walrus.protocol.TopicRecord;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -112,7 +113,7 @@ final class Span {
             return trace == null ? null : new Span(tracer, context, trace, false);
         } catch (RuntimeException failure) {
             // Any producer can write these headers, so they must not stop a consumer.
-            PullLoop.LOGGER.log(
+            ClientLog.LOGGER.log(
                     Level.WARNING,
                     "The tracer failed to start a span, so an entry is handled without one",
                     failure);

@@ -3,6 +3,7 @@ package io.walrus.client;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.walrus.client.common.ClientLog;
 import io.walrus.client.common.Contexts;
 import io.walrus.internal.RunningStreams;
 import java.lang.System.Logger.Level;
@@ -116,7 +117,7 @@ final class StreamHook implements RunningStreams.Stream {
                 .onSuccess(
                         isInTime -> {
                             if (!isInTime) {
-                                PullLoop.LOGGER.log(
+                                ClientLog.LOGGER.log(
                                         Level.WARNING,
                                         "Closing waited {0} seconds for the last requests of the {1}, which may not have taken effect. Check that the cluster is reachable, and that no handler blocks.",
                                         GRACE_MILLIS / 1_000,

@@ -2,6 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.walrus.client.common.ClientLog;
 import io.walrus.client.common.Contexts;
 import java.lang.System.Logger.Level;
 import java.util.List;
@@ -93,7 +94,7 @@ final class StreamPublisher<E, V, T> implements Flow.Publisher<T> {
     /** It warns in advance, because an unsafe subscriber can signal exactly as a safe one does. */
     private static void warnOnce(String topic, String cursor) {
         if (WARNED.size() < WARNINGS_MAX && WARNED.add(List.of(topic, cursor))) {
-            PullLoop.LOGGER.log(
+            ClientLog.LOGGER.log(
                     Level.WARNING,
                     "The publisher of topic {0} moves the cursor {1} by the demand of its"
                             + " subscriber, which does not always show what was processed."
@@ -122,7 +123,7 @@ final class StreamPublisher<E, V, T> implements Flow.Publisher<T> {
     }
 
     private static void warnOfMissed(String topic, long missed) {
-        PullLoop.LOGGER.log(
+        ClientLog.LOGGER.log(
                 Level.WARNING,
                 "The publisher of topic {0} has missed {1} entries, which were removed before it read them. To handle that, set TopicReaderOptions.missedHandler.",
                 topic,

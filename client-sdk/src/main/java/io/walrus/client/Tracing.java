@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.core.spi.tracing.VertxTracer;
 import io.vertx.core.tracing.TracingPolicy;
+import io.walrus.client.common.ClientLog;
 import io.walrus.client.common.Contexts;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.TopicRecord.Header;
@@ -159,7 +160,7 @@ final class Tracing {
 
     private void logAdviceOnce() {
         if (!hasLoggedAdvice.get() && hasLoggedAdvice.compareAndSet(false, true)) {
-            PullLoop.LOGGER.log(
+            ClientLog.LOGGER.log(
                     Level.INFO,
                     "Traces do not continue to the consumers of plain entries, because those have no"
                             + " headers. To store them as records, call"
