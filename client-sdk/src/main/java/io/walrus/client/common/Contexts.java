@@ -166,8 +166,7 @@ public final class Contexts {
             return context.deploymentID() != null;
         }
         // Vert.x shows this state only by refusing a new child. Undeploying reads the children
-        // under
-        // the same lock, so it never sees the probe.
+        // under the same lock, so it never sees the probe.
         synchronized (deployment) {
             boolean isRefused = !deployment.addChild(deployment);
             deployment.removeChild(deployment);
