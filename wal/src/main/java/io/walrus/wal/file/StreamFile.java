@@ -137,9 +137,10 @@ public final class StreamFile implements Closeable {
     }
 
     /** Writes the header of a preallocated file: from now on it holds frames. */
-    public void begin(FileHeader begun) throws IOException {
+    public void begin(FileHeader begun, FileHeader.Mark mark) throws IOException {
         ByteBuffer to = bytes.reserve(0, FileHeader.BYTES);
         begun.write(to, bytes.index(0));
+        mark.write(to, bytes.index(0) + FileHeader.MARK_AT);
         bytes.commit(0, FileHeader.BYTES);
         header = begun;
         usedBytes = FileHeader.BYTES;

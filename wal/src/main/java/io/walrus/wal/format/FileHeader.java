@@ -59,6 +59,9 @@ public record FileHeader(
         /** Nothing is known to be durable. */
         public static final Mark NONE = new Mark(0, 0);
 
+        /** Covers no frame of its own file, but shows that all earlier entries were durable. */
+        public static final Mark EARLIER_FILES = new Mark(BYTES, 0);
+
         /** Writes {@link #MARK_BYTES} bytes from an index on. */
         public void write(ByteBuffer to, int at) {
             to.putInt(at, entries);

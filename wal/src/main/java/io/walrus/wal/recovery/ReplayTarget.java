@@ -6,6 +6,7 @@ import io.walrus.wal.catalog.StreamRecord;
 import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.file.FileFactory;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.FrameFormat;
@@ -150,6 +151,7 @@ final class ReplayTarget implements AutoCloseable {
                 file.close();
                 return new Target(null, 0);
             }
+            markEarlierFiles(file, header);
             return new Target(file, file.size());
         } catch (IOException | RuntimeException | Error failed) {
             file.close();
@@ -170,6 +172,20 @@ final class ReplayTarget implements AutoCloseable {
         }
         writeHeader(file, header);
         return false;
+    }
+
+    /**
+     * The entries before a journaled one are in the journal or were synced. The scan must know that
+     * after the journal is deleted, or it could take damage to them for a torn write.
+     */
+    private static void markEarlierFiles(DiskFile file, FileHeader header) throws IOException {
+        if (header.firstOffset() > 0
+                && FileHeader.Mark.read(DiskFiles.readStart(file, FileHeader.BYTES), 0).bytes()
+                        == 0) {
+            ByteBuffer mark = LittleEndian.allocate(FileHeader.MARK_BYTES);
+            FileHeader.Mark.EARLIER_FILES.write(mark, 0);
+            file.write(FileHeader.MARK_AT, mark);
+        }
     }
 
     private static void writeHeader(DiskFile file, FileHeader header) throws IOException {

@@ -225,9 +225,11 @@ public final class FileChain {
      * Begins the next file, with room for a frame.
      *
      * @param createdMillis the date of the file
+     * @param mark what the new file says about the earlier ones
      * @throws WalException FULL if there is no space; the chain is as before
      */
-    StreamFile extend(long firstOffset, int paddedFrameBytes, long createdMillis)
+    StreamFile extend(
+            long firstOffset, int paddedFrameBytes, long createdMillis, FileHeader.Mark mark)
             throws IOException {
         StreamFile last = last();
         if (last != null) {
@@ -238,7 +240,7 @@ public final class FileChain {
                 last == null || startsSmall ? 0 : Math.max(last.sizeBytes(), last.usedBytes());
         startsSmall = false;
         StreamFile made = take(lastBytes, paddedFrameBytes);
-        begin(made, firstOffset, createdMillis);
+        begin(made, firstOffset, createdMillis, mark);
         StreamFile[] longer = Arrays.copyOf(files, files.length + 1);
         longer[files.length] = made;
         files = longer;
@@ -252,7 +254,8 @@ public final class FileChain {
     }
 
     /** Deletes a file whose header cannot be written; nothing of the append was written. */
-    private void begin(StreamFile made, long firstOffset, long createdMillis) throws IOException {
+    private void begin(StreamFile made, long firstOffset, long createdMillis, FileHeader.Mark mark)
+            throws IOException {
         try {
             made.begin(
                     new FileHeader(
@@ -261,7 +264,8 @@ public final class FileChain {
                             engine.salts().getAsInt(),
                             firstOffset,
                             createdMillis,
-                            made.sizeBytes()));
+                            made.sizeBytes()),
+                    mark);
         } catch (IOException failed) {
             WalException refusal = DiskErrors.of("start a new file", made.path(), failed);
             try {

@@ -7,6 +7,7 @@ import io.walrus.wal.file.FileIo;
 import io.walrus.wal.file.FileVerifier;
 import io.walrus.wal.file.SealedFiles;
 import io.walrus.wal.file.StreamFile;
+import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.JournalRecord;
 import io.walrus.wal.format.LittleEndian;
@@ -315,8 +316,15 @@ public final class Stream implements FileIo.Ends {
     void extend(int paddedBytes, long notBeforeMillis) throws IOException {
         // Retention takes the date of a file as the latest date of the entries before it.
         long createdMillis = Math.max(engine.clock().nowMillis(), notBeforeMillis);
+        // A frame records only what was durable in its own file, so the first one records nothing.
+        boolean followsDurable =
+                engine.acks().isJournaled() && nextOffset > 0 && visibleEnd == nextOffset;
         try {
-            chain.extend(nextOffset, paddedBytes, createdMillis);
+            chain.extend(
+                    nextOffset,
+                    paddedBytes,
+                    createdMillis,
+                    followsDurable ? FileHeader.Mark.EARLIER_FILES : FileHeader.Mark.NONE);
         } catch (WalException refused) {
             throw observed(refused);
         }
