@@ -221,7 +221,7 @@ final class IdempotentAppends {
 
     /** Later, on the event loop. */
     void after(long millis, Runnable work) {
-        vertx.setTimer(Math.max(1, millis), timer -> eventLoop.runOnContext(turn -> work.run()));
+        Contexts.after(vertx.getOrCreateContext(), millis, () -> runOnEventLoop(work));
     }
 
     /** Whether a request is within the frame limit without any margin. */

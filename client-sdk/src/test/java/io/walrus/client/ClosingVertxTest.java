@@ -83,6 +83,25 @@ final class ClosingVertxTest {
         assertThat(answered).isCompleted();
     }
 
+    /** Vert.x cancels a verticle's timers when it has stopped. */
+    @Test
+    void requestTimesOutAfterTheVerticleThatCreatedItsClientHasStopped() {
+        var options = optionsFor(silent).setRequestTimeoutMillis(1_000);
+        var created = new CompletableFuture<WalrusClient>();
+        await(
+                deploy(
+                        () ->
+                                Future.succeededFuture(
+                                        created.complete(WalrusClient.create(vertx, options))),
+                        Future::succeededFuture));
+        Future<Void> unanswered = sendUnanswered(created.join());
+        await(deploy(Future::succeededFuture, unanswered::otherwiseEmpty));
+
+        await(vertx.close());
+
+        assertThat(unanswered.cause()).hasMessageContaining("timed out waiting for a reply");
+    }
+
     /** Vert.x never stops the parent then. */
     @Test
     void clientClosesAlthoughTheStopMethodOfAChildFails() {

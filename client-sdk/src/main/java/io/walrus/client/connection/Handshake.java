@@ -9,6 +9,7 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetSocket;
 import io.walrus.client.ServerCheck;
 import io.walrus.client.WalrusClientOptions;
+import io.walrus.client.common.Contexts;
 import io.walrus.client.common.Credentials;
 import io.walrus.client.common.LoginFailure;
 import io.walrus.client.common.ReplyContents;
@@ -91,9 +92,10 @@ final class Handshake implements FrameHandler {
         socket.exceptionHandler(verified::tryFail);
         socket.closeHandler(closed -> verified.tryFail(TcpSession.whyClosed(socket, false)));
         long timer =
-                vertx.setTimer(
+                Contexts.after(
+                        vertx.getOrCreateContext(),
                         timeoutMillis,
-                        late -> verified.tryFail("no reply within " + timeoutMillis + " ms"));
+                        () -> verified.tryFail("no reply within " + timeoutMillis + " ms"));
         writeUnanswered();
         return verified.future()
                 .andThen(done -> vertx.cancelTimer(timer))

@@ -7,6 +7,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.internal.resolver.NameResolver;
 import io.vertx.core.net.SocketAddress;
+import io.walrus.client.common.Contexts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -47,7 +48,12 @@ final class HostLookups {
         if (lookup == null) {
             lookup = Future.future(result -> lookUp(host).onComplete(result));
             recent.put(host, lookup);
-            lookup.onComplete(done -> vertx.setTimer(KEEP_MILLIS, timer -> recent.remove(host)));
+            lookup.onComplete(
+                    done ->
+                            Contexts.after(
+                                    vertx.getOrCreateContext(),
+                                    KEEP_MILLIS,
+                                    () -> recent.remove(host)));
         }
         return lookup.map(ips -> withPort(ips, address.port()));
     }

@@ -7,6 +7,7 @@ import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.client.common.ClientLog;
+import io.walrus.client.common.Contexts;
 import io.walrus.client.common.ReconnectBackoff;
 import io.walrus.client.common.ServerAddress;
 import io.walrus.protocol.Reply;
@@ -80,7 +81,7 @@ final class Reconnector {
         if (failedRounds == 0) {
             connect(0);
         } else {
-            shared.context().owner().setTimer(pause.millis(failedRounds), timer -> connect(0));
+            Contexts.after(shared.context(), pause.millis(failedRounds), () -> connect(0));
         }
     }
 

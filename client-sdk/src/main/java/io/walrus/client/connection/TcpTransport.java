@@ -715,9 +715,10 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
         timerDueNanos = dueNanos;
         long nanos = dueNanos - nanoClock.getAsLong();
         timerId =
-                vertx.setTimer(
+                Contexts.after(
+                        context,
                         Math.max(1, TimeUnit.NANOSECONDS.toMillis(nanos) + 1),
-                        timer -> {
+                        () -> {
                             timerIsSet = false;
                             expire();
                             pump();
