@@ -109,7 +109,8 @@ class ClientDependencyRulesTest {
     static final ArchRule onlyTheJsonCodecUsesDatabind =
             noClasses()
                     .that()
-                    .haveNameNotMatching(".*\\.Jackson(Json|Defaults|Losses|Properties)(\\$.*)?")
+                    .haveNameNotMatching(
+                            ".*\\.Jackson(Json|Defaults|Losses|Properties|Watcher)(\\$.*)?")
                     .should()
                     .dependOnClassesThat()
                     .resideInAPackage("com.fasterxml.jackson.databind..");
