@@ -13,6 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 
 /**
  * Answers an embedding application as {@code /health/caught-up} would, at any point of the node's
@@ -28,7 +29,7 @@ public final class ReadinessChecks {
     private final NodeStatus status;
 
     /** The results that a stop must complete, since it ends the threads that would. */
-    private final Set<CompletableFuture<NodeHealth>> checks = ConcurrentHashMap.newKeySet();
+    private final Set<Consumer<NodeHealth>> checks = ConcurrentHashMap.newKeySet();
 
     private final Set<Wait> waits = ConcurrentHashMap.newKeySet();
     private volatile boolean hasStarted;
@@ -47,7 +48,7 @@ public final class ReadinessChecks {
     /** From now on the node is not ready, although it may still be handing over its topics. */
     public void onStop() {
         isStopped = true;
-        checks.forEach(check -> check.complete(stopped()));
+        checks.forEach(check -> check.accept(stopped()));
         waits.forEach(Wait::abort);
     }
 
@@ -74,7 +75,8 @@ public final class ReadinessChecks {
 
     private CompletionStage<NodeHealth> ask() {
         var check = new CompletableFuture<NodeHealth>();
-        checks.add(check);
+        Consumer<NodeHealth> answer = check::complete;
+        checks.add(answer);
         if (isStopped) {
             check.complete(stopped());
         } else if (hasStarted) {
@@ -85,7 +87,7 @@ public final class ReadinessChecks {
         } else {
             check.complete(notReady("it has not finished starting"));
         }
-        return check.whenComplete((health, never) -> checks.remove(check));
+        return check.whenComplete((health, never) -> checks.remove(answer));
     }
 
     private NodeHealth stopped() {
@@ -110,7 +112,7 @@ public final class ReadinessChecks {
         CompletionStage<Void> start() {
             waits.add(this);
             long deadline = vertx.setTimer(timeoutMillis, late -> timeOut());
-            ready.whenComplete((done, failure) -> end(deadline));
+            var unused = ready.whenComplete((done, failure) -> end(deadline));
             poll();
             return ready;
         }

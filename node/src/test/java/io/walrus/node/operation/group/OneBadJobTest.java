@@ -36,9 +36,9 @@ final class OneBadJobTest {
 
     private final OneGroup group = new OneGroup();
     private final Set<Job> done = new HashSet<>();
-    private Random random;
-    private List<String> partitions;
-    private Job bad;
+    private final Random random = new Random();
+    private List<String> partitions = List.of();
+    private Job bad = new Job("", 0);
     private int jobMillisMax;
     private int badDeliveries;
     private int closingSessions;
@@ -51,7 +51,7 @@ final class OneBadJobTest {
     @MethodSource("seeds")
     void onlyTheBadJobBecomesADeadLetter(long seed) {
         // Close seeds would start with the same choices.
-        random = new Random(new Random(seed).nextLong());
+        random.setSeed(new Random(seed).nextLong());
         int limit = oneOf(2, 2, 2, 3, 3, 4, 5, 10);
         group.set(limit);
         partitions = group.growTo(oneOf(1, 2, 9, 17));
