@@ -69,6 +69,7 @@ final class ClusterMembers {
     private ObjIntConsumer<Partition> leaderListener = (partition, node) -> {};
     private String fingerprint = "";
     private boolean isStale = true;
+    private boolean isOnlyForAppends;
 
     ClusterMembers(List<String> configured, LongSupplier nanoClock) {
         this.configured = configured;
@@ -76,8 +77,14 @@ final class ClusterMembers {
     }
 
     /** Without checks, only appends use the advertised addresses. */
-    void setChecks(@Nullable Checks checks) {
+    void setChecks(Checks checks) {
         this.checks = checks;
+        updateSpares();
+    }
+
+    /** From now on, only appends use the advertised addresses, although there are checks. */
+    void useOnlyForAppends() {
+        isOnlyForAppends = true;
         updateSpares();
     }
 
@@ -142,15 +149,24 @@ final class ClusterMembers {
         if (member == null) {
             return null;
         }
-        if (checks == null || fingerprint.isEmpty()) {
-            return role == Role.APPENDS && isDue(member) ? member.address : null;
+        if (!servesAllRequests()) {
+            return role == Role.APPENDS && isDue(member) ? unlessAvoided(member, role) : null;
         }
         // A producer keeps its connection for a whole segment, so it awaits the first attempt.
         if (member.failures > 0 || !(member.wasReached || role == Role.APPENDS)) {
             tryIfDue(member);
             return null;
         }
-        return checks.isAvoided(member.address, role) ? null : member.address;
+        return unlessAvoided(member, role);
+    }
+
+    /** {@link NodeFailover} would close each connection to such a node before it is used. */
+    private @Nullable String unlessAvoided(Member member, Role role) {
+        return checks != null && checks.isAvoided(member.address, role) ? null : member.address;
+    }
+
+    private boolean servesAllRequests() {
+        return checks != null && !isOnlyForAppends && !fingerprint.isEmpty();
     }
 
     /** The node may be down, or may have moved to another address. */
@@ -186,7 +202,7 @@ final class ClusterMembers {
 
     /** Returns whether there are several members, and all kinds of request may use them. */
     boolean isCluster() {
-        return checks != null && members.size() > 1 && !fingerprint.isEmpty();
+        return servesAllRequests() && members.size() > 1;
     }
 
     boolean mayReachAny() {

@@ -107,7 +107,7 @@ final class LeaderRouter {
     void send(PendingRequest request) {
         if (request.command instanceof Command.Auth) {
             // Other connections would lack a login that the application sends itself.
-            members.setChecks(null);
+            members.useOnlyForAppends();
         }
         if (!blocked.isEmpty() || !tryStart(request)) {
             blocked.add(request);

@@ -264,6 +264,22 @@ final class LeaderRouterTest {
     }
 
     @Test
+    @Tag("slow")
+    void appendAvoidsABadLinkToALeaderOfAnOlderCluster() {
+        fingerprint = "";
+        options.setAddresses(List.of(home.server.address(), new Node().server.address()));
+        var orders =
+                WalrusClient.create(vertx, options).topic("orders", Codec.string(), Codec.string());
+        await(orders.append("ada", "before"));
+        leader.isSilent = true;
+
+        Future<?> appended = orders.append("ada", "after");
+
+        until(appended::succeeded);
+        assertThat(home.appends()).isEqualTo(1);
+    }
+
+    @Test
     void clientWithOneAddressUsesAMemberButNeverDrainsIt() {
         routeToLeader();
         int port = home.server.port();
