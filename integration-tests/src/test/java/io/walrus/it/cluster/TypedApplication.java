@@ -52,7 +52,7 @@ final class TypedApplication {
     private static final int KEYS = 5;
     private static final int PAUSE_MILLIS = 100;
     private static final int BLOCKED_SECONDS = 30;
-    private static final Duration WAIT = Duration.ofSeconds(120);
+    private static final Duration WAIT = Duration.ofMinutes(2);
 
     /** The numbers of one activity's calls, by their outcome. */
     private static final class Calls {

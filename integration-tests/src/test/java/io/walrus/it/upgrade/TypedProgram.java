@@ -147,7 +147,12 @@ final class TypedProgram {
     }
 
     private static void print(Event event, String topic, TypedEntry<String, String> entry) {
-        print(event, topic, entry.key(), entry.partition(), entry.value());
+        print(
+                event,
+                topic,
+                String.valueOf(entry.key()),
+                entry.partition(),
+                String.valueOf(entry.value()));
     }
 
     private static void print(Event event, String topic, String key, int partition, String value) {

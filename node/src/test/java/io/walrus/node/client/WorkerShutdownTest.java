@@ -274,10 +274,13 @@ final class WorkerShutdownTest {
         await(closed);
     }
 
+    @Tag("jdk")
     @ParameterizedTest
     @EnumSource(names = {"EVENT_LOOP", "WORKER", "VIRTUAL_THREAD"})
     void handlerCanWaitForItsOwnWorkerToClose(ThreadingModel model) {
-        assumeTrue(model != ThreadingModel.VIRTUAL_THREAD || Runtime.version().feature() >= 21);
+        assumeTrue(
+                model != ThreadingModel.VIRTUAL_THREAD || Runtime.version().feature() >= 21,
+                "this JVM has no virtual threads");
         fill(1, "stop");
         var worker = new CompletableFuture<GroupWorker>();
         Function<TakenEntry, Future<?>> handler =
