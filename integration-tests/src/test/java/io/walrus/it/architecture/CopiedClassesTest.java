@@ -18,7 +18,7 @@ class CopiedClassesTest {
     @Test
     void hostLookupsAreTheSameInTheClientAndTheMetadata() throws IOException {
         assertThat(code("raft-metadata", "metadata/raft/transport/HostLookups"))
-                .isEqualTo(code("client-sdk", "client/HostLookups"));
+                .isEqualTo(code("client-sdk", "client/connection/HostLookups"));
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.netty.util.NetUtil;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.internal.resolver.NameResolver;
 import io.vertx.core.net.SocketAddress;
@@ -47,9 +48,15 @@ final class HostLookups {
         if (lookup == null) {
             lookup = Future.future(result -> lookUp(host).onComplete(result));
             recent.put(host, lookup);
-            lookup.onComplete(done -> vertx.setTimer(KEEP_MILLIS, timer -> recent.remove(host)));
+            lookup.onComplete(done -> forgetSoon(host));
         }
         return lookup.map(ips -> withPort(ips, address.port()));
+    }
+
+    /** An ordinary timer would be cancelled with the caller's verticle. */
+    private void forgetSoon(String host) {
+        ((ContextInternal) vertx.getOrCreateContext())
+                .setTimer(KEEP_MILLIS, timer -> recent.remove(host));
     }
 
     private static List<SocketAddress> withPort(List<InetAddress> ips, int port) {
