@@ -25,7 +25,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs a {@link TypedApplication} against three processes whose addresses, versions and leaders
  * change. A seed repeats the order of the faults and their nodes, but not their timing.
  */
-@Tag("slow")
 class MovingClusterTest {
 
     private static final int TIMEOUT_MILLIS = 4_000;
@@ -51,6 +50,7 @@ class MovingClusterTest {
         return Seeds.of(1).limit(Integer.getInteger("walrus.seeds", SEEDS_MAX));
     }
 
+    @Tag("faults")
     @Tag("seeds")
     @ParameterizedTest(name = "-Dwalrus.seed={0}")
     @MethodSource("seeds")
