@@ -23,6 +23,7 @@ import software.amazon.awssdk.services.s3.S3Configuration;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListMultipartUploadsRequest;
+import software.amazon.awssdk.services.s3.model.ListMultipartUploadsResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
@@ -222,12 +223,26 @@ final class S3Store implements ObjectStore {
 
     private void abortUploads(String path) {
         var request = ListMultipartUploadsRequest.builder().bucket(location.bucket()).prefix(path);
-        for (var page : client.listMultipartUploadsPaginator(request.build())) {
+        try {
+            for (var page : client.listMultipartUploadsPaginator(request.build())) {
+                abortUploadsIn(page, path);
+            }
+        } catch (RuntimeException failure) {
+            // Some stores refuse the listing until the bucket has had its first upload.
+            if (!S3Errors.hasCode(failure, "NoSuchUpload")) {
+                throw failure;
+            }
+        }
+    }
+
+    private void abortUploadsIn(ListMultipartUploadsResponse page, String path) {
+        // Some stores omit IsTruncated from a complete listing, but they name the bucket.
+        if (page.bucket() == null) {
             S3Errors.required(page.isTruncated());
-            for (MultipartUpload upload : page.uploads()) {
-                if (upload.key().equals(path)) {
-                    S3Upload.abort(client, location.bucket(), path, upload.uploadId());
-                }
+        }
+        for (MultipartUpload upload : page.uploads()) {
+            if (upload.key().equals(path)) {
+                S3Upload.abort(client, location.bucket(), path, upload.uploadId());
             }
         }
     }

@@ -209,6 +209,31 @@ class S3RequestsTest {
         }
     }
 
+    /** These are the replies of {@code rclone serve s3}, before and after its first upload. */
+    @ParameterizedTest
+    @CsvSource({
+        "404, <Error><Code>NoSuchUpload</Code></Error>",
+        "200, <ListMultipartUploadsResult><Bucket>logs</Bucket></ListMultipartUploadsResult>"
+    })
+    void objectIsDeletedIfTheStoreReportsNoUploadsInItsOwnWay(int status, String body)
+            throws IOException {
+        var methods = new CopyOnWriteArrayList<String>();
+        handler =
+                exchange -> {
+                    methods.add(exchange.getRequestMethod());
+                    if (exchange.getRequestMethod().equals("GET")) {
+                        reply(exchange, status, body);
+                    } else {
+                        accept(exchange);
+                    }
+                };
+        try (var store = open("")) {
+            store.discardUploads("a");
+            store.delete("a");
+        }
+        assertThat(methods).containsExactly("GET", "GET", "DELETE");
+    }
+
     @Test
     void listReadsEveryPage() throws IOException {
         String page =
