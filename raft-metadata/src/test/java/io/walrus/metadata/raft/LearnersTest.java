@@ -133,8 +133,14 @@ final class LearnersTest {
                     }
                     return false;
                 });
-        Members.eventually(() -> members.leader().status().learners().contains(6));
-        assertThat(members.leader().status().voters()).hasSize(5).contains(7);
+        // After the jump, the first learner that is heard from takes the seat, whatever its zone.
+        Members.eventually(
+                () -> {
+                    RaftStatus status = members.leader().status();
+                    return status.learners().contains(6)
+                            && status.voters().size() == 5
+                            && status.voters().contains(7);
+                });
     }
 
     @Test
