@@ -37,6 +37,7 @@ public final class FileLogStorage implements LogStorage {
     private final long fileBytesMax;
     private final FileAllocator allocator;
     private final Consumer<Throwable> onFailure;
+    private final UnsureMark unsure;
 
     private final Object lock = new Object();
     private final Deque<LogFile> files = new ArrayDeque<>();
@@ -71,6 +72,12 @@ public final class FileLogStorage implements LogStorage {
         this.fileBytesMax = fileBytesMax;
         this.allocator = allocator;
         this.onFailure = onFailure;
+        this.unsure = new UnsureMark(directory.resolveSibling(""));
+    }
+
+    /** Returns the mark that this log sets when it may have lost acknowledged entries. */
+    public UnsureMark unsureMark() {
+        return unsure;
     }
 
     /** Returns all entries of a log that is not open, and leaves its files as they are. */
@@ -395,6 +402,7 @@ public final class FileLogStorage implements LogStorage {
     }
 
     private void openFiles() throws IOException {
+        unsure.load();
         files.clear();
         places.clear();
         firstIndex = 1;
