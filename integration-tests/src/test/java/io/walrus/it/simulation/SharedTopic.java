@@ -268,25 +268,12 @@ final class SharedTopic {
         for (PartitionCatalog catalog : history.partitions().values()) {
             var partition = new TreeMap<>(original);
             partition.values().removeIf(one -> one.partition() != catalog.partition());
-            var checked = new TreeMap<>(partition);
-            checked.values().removeIf(one -> wasRewrittenBeforeUpload(catalog, one));
-            checker.checkCopy(name, found.keySet(), checked::containsKey);
+            checker.checkCopy(name, found.keySet(), partition::containsKey);
             partition.values().removeIf(one -> one.stored().topicOffset() >= catalog.endOffset());
             partition.keySet().removeIf(value -> omitsTransactions && !places.containsKey(value));
             promised.addAll(partition.keySet());
         }
         compareValues(name, found, promised);
-    }
-
-    /** Such a record no longer names its transaction, whose end may not have been uploaded. */
-    private static boolean wasRewrittenBeforeUpload(PartitionCatalog catalog, Found record) {
-        long offset = record.stored().topicOffset();
-        return catalog.rows().stream()
-                .filter(row -> row.compacted().isPresent())
-                .anyMatch(
-                        row ->
-                                row.baseOffset() <= offset
-                                        && offset < row.baseOffset() + row.size().entries());
     }
 
     /**
