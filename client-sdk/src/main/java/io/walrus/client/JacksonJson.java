@@ -16,7 +16,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.JacksonDefaults.Mappers;
 import io.walrus.client.JacksonProperties.Kind;
 import io.walrus.client.JacksonVerdicts.OpenPairs;
-import io.walrus.client.common.ClientLog;
+import io.walrus.internal.ClientLog;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Modifier;

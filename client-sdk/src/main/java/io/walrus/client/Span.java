@@ -6,7 +6,7 @@ import io.vertx.core.spi.tracing.SpanKind;
 import io.vertx.core.spi.tracing.TagExtractor;
 import io.vertx.core.spi.tracing.VertxTracer;
 import io.vertx.core.tracing.TracingPolicy;
-import io.walrus.client.common.ClientLog;
+import io.walrus.internal.ClientLog;
 import io.walrus.protocol.TopicRecord;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.walrus.client.common.ClientLog;
 import io.walrus.client.common.Contexts;
+import io.walrus.internal.ClientLog;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Objects;

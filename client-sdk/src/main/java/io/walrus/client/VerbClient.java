@@ -83,13 +83,14 @@ final class VerbClient implements WalrusClient {
     }
 
     VerbClient(Vertx vertx, CommandTransport transport, WalrusClientOptions options) {
-        this(vertx, transport, transport, null, options, null, null);
+        this(vertx, transport, transport, null, null, options, null, null);
     }
 
     private VerbClient(
             Vertx vertx,
             CommandTransport transport,
             Object identity,
+            @Nullable Connections connections,
             @Nullable IdempotentAppends appends,
             WalrusClientOptions options,
             @Nullable SocketAddress server,
@@ -98,7 +99,7 @@ final class VerbClient implements WalrusClient {
         this.vertx = vertx;
         this.transport = transport;
         this.identity = identity;
-        this.connections = identity instanceof Connections tcp ? tcp : null;
+        this.connections = connections;
         this.appends = appends;
         this.eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
         this.router = new PartitionRouter(eventLoop, counts, options.getRequestTimeoutMillis());
@@ -134,7 +135,14 @@ final class VerbClient implements WalrusClient {
                 options.isStoredOnce() ? appendsOver(connections, eventLoop, options) : null;
         SocketAddress server = ServerAddress.parse(options.getAddresses().get(0));
         return new VerbClient(
-                vertx, connections.transport(), connections, appends, options, server, null);
+                vertx,
+                connections.transport(),
+                connections,
+                connections,
+                appends,
+                options,
+                server,
+                null);
     }
 
     private static IdempotentAppends appendsOver(
@@ -169,7 +177,7 @@ final class VerbClient implements WalrusClient {
             link.beforeStop(transport::close);
         }
         IdempotentAppends appends = inProcess == null ? null : inProcess.appends();
-        return new VerbClient(vertx, transport, identity, appends, options, null, inProcess);
+        return new VerbClient(vertx, transport, identity, null, appends, options, null, inProcess);
     }
 
     @Override

@@ -38,7 +38,6 @@ public final class VertxShutdown implements Shareable {
      */
     public interface NodePart extends Deployable {}
 
-    private static final System.Logger LOGGER = System.getLogger("io.walrus.client");
     private static final String NAME = "walrus.shutdown";
 
     /** Leaves time for a node's handover within the 30 seconds that Kubernetes allows. */
@@ -171,7 +170,7 @@ public final class VertxShutdown implements Shareable {
     private void giveUp() {
         List<String> names = runningVerticles().stream().map(Deployment::identifier).toList();
         if (!names.isEmpty()) {
-            LOGGER.log(
+            ClientLog.LOGGER.log(
                     Level.WARNING,
                     "Walrus no longer waits for the verticles {0}, which have not stopped {1} seconds after Vert.x began to close. Make their stop() methods finish sooner, and check that those of their children do not fail.",
                     names,

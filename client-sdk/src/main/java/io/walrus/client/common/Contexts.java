@@ -9,6 +9,7 @@ import io.vertx.core.internal.CloseFuture;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.deployment.DeploymentContext;
 import io.vertx.core.spi.tracing.VertxTracer;
+import io.walrus.internal.ClientLog;
 import java.lang.System.Logger.Level;
 import java.util.Map;
 import java.util.Objects;

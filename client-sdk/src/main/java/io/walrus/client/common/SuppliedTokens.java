@@ -1,6 +1,7 @@
 package io.walrus.client.common;
 
 import io.vertx.core.Future;
+import io.walrus.internal.ClientLog;
 import io.walrus.internal.WebTokens;
 import java.lang.System.Logger.Level;
 import java.util.OptionalLong;

@@ -1,4 +1,4 @@
-package io.walrus.client.common;
+package io.walrus.internal;
 
 /** The logger of the client, whose name applications use to configure it. */
 public final class ClientLog {
