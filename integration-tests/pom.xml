@@ -260,7 +260,7 @@
     <profile>
       <id>slow</id>
       <properties>
-        <!-- The package "upgrade" takes longest, so it starts first. The short tests of "api" come last. -->
+        <!-- The simulations take longest, so they start early. The short tests of "api" come last. -->
         <surefire.order>reversealphabetical</surefire.order>
       </properties>
     </profile>

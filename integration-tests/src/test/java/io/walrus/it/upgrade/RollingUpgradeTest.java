@@ -72,13 +72,11 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>From 0.2.0 on, a {@link TypedClient} of today runs until the feature level has been raised,
  * and so does one of the release if that has typed topics.
  *
- * <p>The tests of all releases but the newest have the tag {@code upgrades}.
- *
  * <p>Nothing acknowledged is lost or stored twice, and order holds. While all nodes run, of
  * whatever version, every call succeeds; while one is away, calls fail in no other way than they
  * always do then.
  */
-@Tag("slow")
+@Tag("upgrades")
 class RollingUpgradeTest {
 
     private static final Duration WAIT = Duration.ofSeconds(90);
@@ -157,7 +155,6 @@ class RollingUpgradeTest {
     }
 
     @Test
-    @Tag("upgrades")
     void version050IsUpgradedAndRolledBackWithShareGroupsAndAttachedTopics() throws Exception {
         Path released = jarOf(Release.V0_5_0);
         try (var nodes = startWithObjectStore(released)) {
@@ -168,7 +165,6 @@ class RollingUpgradeTest {
     }
 
     @Test
-    @Tag("upgrades")
     void version040IsUpgradedAndRolledBackWithUsersAndTieredTopics() throws Exception {
         Path released = jarOf(Release.V0_4_0);
         try (var nodes = startWithObjectStore(released);
@@ -193,7 +189,6 @@ class RollingUpgradeTest {
     }
 
     @Test
-    @Tag("upgrades")
     void version030IsUpgradedAndRolledBackWithOpenTransactions() throws Exception {
         Path released = jarOf(Release.V0_3_0);
         try (var nodes = FaultyCluster.startWithKafkaAndTokens(3, dir, useLighterLoad(), released);
@@ -225,7 +220,6 @@ class RollingUpgradeTest {
     }
 
     @Test
-    @Tag("upgrades")
     void version020IsUpgradedAndRolledBackUnderLoad() throws Exception {
         Path released = jarOf(Release.V0_2_0);
         // This release can hand a topic back and forth between two nodes, so the third never leads.
@@ -259,7 +253,6 @@ class RollingUpgradeTest {
     }
 
     @Test
-    @Tag("upgrades")
     void commitEe2936dIsUpgradedAndRolledBackUnderLoadAndThenStoresRecords() throws Exception {
         Path released = jarOf(Release.EE2936D);
         try (var nodes = FaultyCluster.start(3, dir, SMALL_SEGMENTS, released)) {
@@ -271,7 +264,6 @@ class RollingUpgradeTest {
     }
 
     @Test
-    @Tag("upgrades")
     void commitB1f7decIsUpgradedAndRolledBackUnderLoadAndThenGetsReplicas() throws Exception {
         Path released = jarOf(Release.B1F7DEC);
         try (var nodes = FaultyCluster.start(3, dir, SMALL_SEGMENTS, released)) {
