@@ -7,6 +7,7 @@ import io.walrus.wal.engine.Cursor;
 import io.walrus.wal.engine.Engine;
 import io.walrus.wal.engine.StreamCursors;
 import io.walrus.wal.engine.StreamLifecycle;
+import io.walrus.wal.health.LossMark;
 import io.walrus.wal.stream.FrameBody;
 import io.walrus.wal.stream.Stream;
 import io.walrus.wal.stream.StreamReader;
@@ -621,6 +622,10 @@ public final class Wal implements Closeable {
     /** Returns what recovery found when the log was opened. This also works on a closed log. */
     public RecoveryReport recovery() {
         return engine.recovery();
+    }
+
+    LossMark lossMark() {
+        return engine.lossMark();
     }
 
     /** Returns a snapshot of the log's counters. This also works on a closed log. */

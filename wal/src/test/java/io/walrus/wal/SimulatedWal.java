@@ -1,5 +1,6 @@
 package io.walrus.wal;
 
+import io.walrus.wal.health.LossMark;
 import io.walrus.wal.sim.SimulatedDisk;
 import io.walrus.wal.sim.SimulatedRuntime;
 
@@ -37,5 +38,10 @@ public final class SimulatedWal {
         disk.anonymizeLocks();
         disk.keepSectorsWhole();
         return Wal.open(options, disk, new SimulatedRuntime(tasks, seed));
+    }
+
+    /** Returns the mark that a {@link LossMark.Observer} of this log gets. */
+    public static LossMark lossMark(Wal wal) {
+        return wal.lossMark();
     }
 }

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * A file system, as far as a log needs one. Thread-safe.
@@ -79,6 +80,17 @@ public interface Disk extends Closeable {
      * @throws HeldElsewhereException if another process, or another log of this one, holds it
      */
     Closeable lock(Path file, String holder) throws IOException;
+
+    /**
+     * Identifies the page cache that holds a directory's unsynced writes. If two calls return the
+     * same id, even in different processes, no write was lost between them unless the device
+     * failed.
+     *
+     * @return empty if this system cannot identify it
+     */
+    default OptionalLong pageCacheId(Path dir) {
+        return OptionalLong.empty();
+    }
 
     /** Whether two names that differ only in case may be the same file. */
     default boolean mayIgnoreCase() {

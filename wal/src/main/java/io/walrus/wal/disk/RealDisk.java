@@ -22,6 +22,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -260,6 +261,11 @@ public final class RealDisk implements Disk {
         return read <= 0
                 ? "an unknown process"
                 : new String(bytes.array(), 0, read, StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public OptionalLong pageCacheId(Path dir) {
+        return platform == Platform.LINUX ? PageCache.idOf(dir) : OptionalLong.empty();
     }
 
     @Override

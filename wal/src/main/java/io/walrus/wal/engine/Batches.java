@@ -5,6 +5,7 @@ import io.walrus.wal.WalOptions;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.format.DirectoryFormat;
 import io.walrus.wal.format.FrameFormat;
+import io.walrus.wal.health.LossMark;
 import io.walrus.wal.stream.FrameBody;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -23,9 +24,11 @@ public final class Batches {
 
     private final Disk disk;
     private final WalOptions options;
+    private final LossMark loss;
     private volatile boolean takesLarge;
 
-    Batches(Disk disk, WalOptions options) {
+    Batches(Disk disk, WalOptions options, LossMark loss) {
+        this.loss = loss;
         this.disk = disk;
         this.options = options;
     }
@@ -91,7 +94,7 @@ public final class Batches {
 
     /** Durably raises the log's format. Every raised format allows large batches. */
     synchronized void raiseFormat(int version) {
-        DirectoryLock.raiseFormat(disk, options, version);
+        DirectoryLock.raiseFormat(disk, options, version, loss);
         takesLarge = true;
     }
 }

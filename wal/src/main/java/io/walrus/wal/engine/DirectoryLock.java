@@ -8,7 +8,9 @@ import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.format.DirectoryFormat;
 import io.walrus.wal.format.LogLayout;
+import io.walrus.wal.format.RunRecord;
 import io.walrus.wal.health.DiskErrors;
+import io.walrus.wal.health.LossMark;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -207,7 +209,7 @@ final class DirectoryLock {
         Path path = dir.resolve(LogLayout.FORMAT);
         if (!disk.exists(path)) {
             syncAncestors(disk, dir);
-            writeMark(disk, dir, DirectoryFormat.VERSION, nowMillis);
+            writeMark(disk, dir, DirectoryFormat.VERSION, nowMillis, RunRecord.NONE);
         }
         disk.syncDirectory(dir);
     }
@@ -227,24 +229,28 @@ final class DirectoryLock {
     /**
      * Durably raises the format of a locked directory, so that older releases refuse to open it.
      */
-    static void raiseFormat(Disk disk, WalOptions options, int version) {
+    static void raiseFormat(Disk disk, WalOptions options, int version, LossMark loss) {
         Path dir = options.directory();
         try {
-            if (readVersion(disk, dir.resolve(LogLayout.FORMAT)) < version) {
-                writeMark(disk, dir, version, options.clock().millis());
-            }
-            disk.syncDirectory(dir);
+            loss.replaceFormatFile(
+                    kept -> {
+                        if (readVersion(disk, dir.resolve(LogLayout.FORMAT)) < version) {
+                            writeMark(disk, dir, version, options.clock().millis(), kept);
+                        }
+                        disk.syncDirectory(dir);
+                    });
         } catch (IOException refused) {
             throw DiskErrors.of("raise the format of the log", dir, refused);
         }
     }
 
-    private static void writeMark(Disk disk, Path dir, int version, long nowMillis)
+    private static void writeMark(Disk disk, Path dir, int version, long nowMillis, RunRecord run)
             throws IOException {
         Path fresh = dir.resolve(LogLayout.fresh(LogLayout.FORMAT));
         DiskFiles.deleteIfExists(disk, fresh);
         try (DiskFile file = disk.create(fresh)) {
             file.write(0, DirectoryFormat.bytesOf(version, nowMillis));
+            file.write(RunRecord.POSITION, run.bytes());
             file.force();
         }
         disk.rename(fresh, dir.resolve(LogLayout.FORMAT));

@@ -31,6 +31,7 @@ import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.health.DiskErrors;
 import io.walrus.wal.health.FailureMark;
 import io.walrus.wal.health.LogHealth;
+import io.walrus.wal.health.LossMark;
 import io.walrus.wal.recovery.LogRecovery;
 import io.walrus.wal.stream.DirtyFiles;
 import io.walrus.wal.stream.FrameBody;
@@ -77,6 +78,7 @@ public final class Engine {
     private final WalOptions options;
     private final RetryingDisk disk;
     private final Closeable lock;
+    private final LossMark loss;
     private final Batches batches;
     private final Catalog catalog;
     private final CursorStore cursors;
@@ -113,6 +115,7 @@ public final class Engine {
             RetryingDisk disk,
             EngineRuntime runtime,
             Closeable lock,
+            LossMark loss,
             Catalog catalog,
             CursorStore cursors,
             LogRecovery left)
@@ -120,7 +123,8 @@ public final class Engine {
         this.options = options;
         this.disk = disk;
         this.lock = lock;
-        this.batches = new Batches(disk, options);
+        this.loss = loss;
+        this.batches = new Batches(disk, options, loss);
         this.catalog = catalog;
         this.cursors = cursors;
         this.preparer = runtime.pool("preparer", PREPARERS);
@@ -218,14 +222,19 @@ public final class Engine {
         Engine engine = null;
         try {
             Path dir = options.directory();
+            LossMark loss = LossMark.open(disk, dir, options.clock());
             catalog = Catalog.open(disk, dir, options.clock().millis());
             cursors = CursorStore.open(disk, dir, catalog.cursorSlotsInUse());
-            recovery = new LogRecovery(options, disk, catalog, cursors);
-            engine = new Engine(options, disk, runtime, lock, catalog, cursors, recovery);
+            recovery = new LogRecovery(options, disk, loss, catalog, cursors);
+            engine = new Engine(options, disk, runtime, lock, loss, catalog, cursors, recovery);
             engine.start();
             new RecoverySync(engine).run();
+            loss.beginRun(engine.isEach());
             engine.cleaner.start();
             disk.waitIndefinitely(true);
+            if (options.observer() instanceof LossMark.Observer observer) {
+                observer.opened(loss);
+            }
             return engine;
         } catch (IOException | RuntimeException | Error failed) {
             if (!(failed instanceof WalException refused) || refused.mayRetry()) {
@@ -504,6 +513,7 @@ public final class Engine {
         tails.close();
         cursors.refuseSets();
         streams.values().forEach(streamCursors::awaitMoves);
+        loss.release();
         Closeables.allAfter(
                 failures, cursors, catalog, journal == null ? null : journal::close, lock);
         if (unfinished != null && !heardBefore) {
@@ -535,6 +545,7 @@ public final class Engine {
         }
         tails.clear();
         directFiles.clear();
+        loss.endRun();
     }
 
     public WalOptions options() {
@@ -567,6 +578,10 @@ public final class Engine {
 
     AtomicBoolean cursorsDirty() {
         return cursorsDirty;
+    }
+
+    public LossMark lossMark() {
+        return loss;
     }
 
     public LogHealth health() {

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
@@ -154,6 +155,11 @@ public final class RetryingDisk implements Disk {
     @Override
     public boolean allowsName(String name) {
         return disk.allowsName(name);
+    }
+
+    @Override
+    public OptionalLong pageCacheId(Path dir) {
+        return disk.pageCacheId(dir);
     }
 
     @Override

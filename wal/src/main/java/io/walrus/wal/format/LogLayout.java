@@ -31,6 +31,11 @@ public final class LogLayout {
         return HexFormat.of().toHexDigits(streamId);
     }
 
+    /** Whether a file in the journal's directory holds records. */
+    public static boolean isJournalFile(String name) {
+        return name.endsWith(".jnl");
+    }
+
     /** A file of a stream, in the stream's directory. */
     public static String streamFile(int seq) {
         return HexFormat.of().toHexDigits(seq) + ".log";

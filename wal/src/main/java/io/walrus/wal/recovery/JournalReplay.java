@@ -7,6 +7,7 @@ import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.JournalHeader;
 import io.walrus.wal.format.JournalRecord;
+import io.walrus.wal.format.LogLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -67,7 +68,7 @@ final class JournalReplay {
         List<JournalFile> files = new ArrayList<>();
         for (String name : disk.list(dir)) {
             Path path = dir.resolve(name);
-            if (!name.endsWith(".jnl")) {
+            if (!LogLayout.isJournalFile(name)) {
                 disk.delete(path);
                 continue;
             }

@@ -12,6 +12,7 @@ import io.walrus.wal.file.SealedFiles;
 import io.walrus.wal.file.SharedFiles;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.LogLayout;
+import io.walrus.wal.health.LossMark;
 import io.walrus.wal.health.UnsyncedBytes;
 import io.walrus.wal.stream.FileChain;
 import io.walrus.wal.stream.SharedLogs;
@@ -37,6 +38,7 @@ public final class LogRecovery {
 
     private final WalOptions options;
     private final Disk disk;
+    private final LossMark loss;
     private final Catalog catalog;
     private final CursorStore cursors;
     private final RecoveryReportBuilder findings = new RecoveryReportBuilder();
@@ -47,7 +49,9 @@ public final class LogRecovery {
     /** The directories of streams. Most small topics have none. */
     private final Set<String> directories = new HashSet<>();
 
-    public LogRecovery(WalOptions options, Disk disk, Catalog catalog, CursorStore cursors) {
+    public LogRecovery(
+            WalOptions options, Disk disk, LossMark loss, Catalog catalog, CursorStore cursors) {
+        this.loss = loss;
         this.options = options;
         this.disk = disk;
         this.catalog = catalog;
@@ -64,7 +68,7 @@ public final class LogRecovery {
 
     /** The last frames of busy files, where no journal had them. */
     public void replayTails() throws IOException {
-        new TailReplay(disk, options.directory()).run();
+        new TailReplay(disk, options.directory(), loss).run();
     }
 
     /** Returns the highest sequence that a file of the journal had. */
@@ -142,6 +146,7 @@ public final class LogRecovery {
             throws IOException {
         for (StreamFile file : found.chain()) {
             if (file.isBehind()) {
+                loss.foundUnclosedWrites();
                 unsynced.rewrite(
                         file.path(), file.usedBytes() - file.unsyncedBytes(), file.usedBytes());
             }
@@ -194,7 +199,8 @@ public final class LogRecovery {
                 record,
                 LogLayout.streamIn(options.directory(), record.id()),
                 findings,
-                unsynced);
+                unsynced,
+                loss);
     }
 
     /** Directories of streams that were deleted, or whose creation a power cut took. */

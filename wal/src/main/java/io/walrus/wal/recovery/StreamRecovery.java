@@ -16,6 +16,7 @@ import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.format.PreallocationMark;
 import io.walrus.wal.format.Zeros;
+import io.walrus.wal.health.LossMark;
 import io.walrus.wal.health.UnsyncedBytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -43,6 +44,7 @@ final class StreamRecovery {
     private final RecoveryReportBuilder findings;
     private final Path dir;
     private final UnsyncedBytes unsynced;
+    private final LossMark loss;
     private final Set<Integer> blank = new HashSet<>();
     private String stopped;
     private long endOffset;
@@ -59,7 +61,9 @@ final class StreamRecovery {
             StreamRecord record,
             Path dir,
             RecoveryReportBuilder findings,
-            UnsyncedBytes unsynced) {
+            UnsyncedBytes unsynced,
+            LossMark loss) {
+        this.loss = loss;
         this.disk = disk;
 
         this.files = files;
@@ -522,6 +526,7 @@ final class StreamRecovery {
 
     /** Forced, because what comes after it must never see the old bytes again. */
     private void cut(Path path, int position, int bytes) throws IOException {
+        loss.beforeCuttingTornWrite();
         findings.cut(record.name(), path, position, bytes);
         unsynced.beforeRepair();
         try (DiskFile file = disk.open(path)) {

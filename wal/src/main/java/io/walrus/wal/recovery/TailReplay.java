@@ -7,6 +7,7 @@ import io.walrus.wal.disk.FullDisk;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.format.TailHeader;
+import io.walrus.wal.health.LossMark;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -19,8 +20,10 @@ final class TailReplay {
 
     private final Disk disk;
     private final Path log;
+    private final LossMark loss;
 
-    TailReplay(Disk disk, Path log) {
+    TailReplay(Disk disk, Path log, LossMark loss) {
+        this.loss = loss;
         this.disk = disk;
         this.log = log;
     }
@@ -32,6 +35,7 @@ final class TailReplay {
         }
         for (String name : disk.list(dir)) {
             Path path = dir.resolve(name);
+            loss.foundUnclosedWrites();
             replay(path, DiskFiles.readAll(disk, path));
             disk.delete(path);
         }

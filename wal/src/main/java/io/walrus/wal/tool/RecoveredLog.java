@@ -17,6 +17,7 @@ import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.file.WriteBuffers;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.LogLayout;
+import io.walrus.wal.health.LossMark;
 import io.walrus.wal.recovery.LogRecovery;
 import io.walrus.wal.recovery.RecoveredFile;
 import io.walrus.wal.recovery.RecoveredStream;
@@ -58,7 +59,8 @@ final class RecoveredLog implements Closeable {
         this.catalog = Catalog.rewrite(overlay, dir, scan);
         this.cursors = new CursorCheck(overlay, dir, catalog.cursorSlotsInUse());
         WalOptions options = WalOptions.in(dir).backend(Backend.FILE_CHANNEL);
-        this.recovery = new LogRecovery(options, overlay, catalog, cursors.store());
+        LossMark loss = LossMark.open(overlay, dir, options.clock());
+        this.recovery = new LogRecovery(options, overlay, loss, catalog, cursors.store());
         this.files =
                 new FileFactory(
                         overlay,

@@ -12,6 +12,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalLong;
 
 /** The machine's own file system, whose files are read and written through io_uring. */
 public final class UringDisk implements Disk {
@@ -141,6 +142,11 @@ public final class UringDisk implements Disk {
     @Override
     public Closeable lock(Path file, String holder) throws IOException {
         return jdk.lock(file, holder);
+    }
+
+    @Override
+    public OptionalLong pageCacheId(Path dir) {
+        return jdk.pageCacheId(dir);
     }
 
     @Override

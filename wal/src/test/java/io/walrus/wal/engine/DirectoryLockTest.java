@@ -8,6 +8,7 @@ import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.disk.RealDisk;
 import io.walrus.wal.format.DirectoryFormat;
+import io.walrus.wal.format.RunRecord;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.Closeable;
@@ -141,7 +142,7 @@ class DirectoryLockTest {
     void noSingleFlippedBitOfTheMarkLocksAUserOut() throws IOException {
         DirectoryLock.take(disk, options).close();
         byte[] good = disk.files().get(FORMAT);
-        assertThat(good).hasSize(64);
+        assertThat(good).hasSize(DirectoryFormat.BYTES + RunRecord.BYTES);
         for (int bit = 0; bit < good.length * 8; bit++) {
             byte[] flipped = good.clone();
             flipped[bit / 8] ^= (byte) (1 << bit % 8);

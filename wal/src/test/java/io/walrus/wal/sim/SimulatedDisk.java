@@ -19,6 +19,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -62,6 +63,10 @@ public final class SimulatedDisk implements Disk {
     private long openingsUntilShortage;
     private int refusalsLeft;
     private Names atPowerCut;
+
+    /** Only a crash of the process keeps it. */
+    private long pageCacheId = 1;
+
     private BiConsumer<DiskCall, Path> listener = (call, path) -> {};
 
     public SimulatedDisk(long seed) {
@@ -197,6 +202,7 @@ public final class SimulatedDisk implements Disk {
     public synchronized SimulatedDisk processCrash() {
         SimulatedDisk next = new SimulatedDisk(chance.nextLong(), turnOff().copy());
         next.capacityBytes = capacityBytes;
+        next.pageCacheId = pageCacheId;
         return next;
     }
 
@@ -227,13 +233,16 @@ public final class SimulatedDisk implements Disk {
         }
         image.storeSome(cut, share, namesInOrder);
         SimulatedDisk next = new SimulatedDisk(cut.nextLong(), image.afterPowerCut());
+        next.pageCacheId = pageCacheId + 1;
         next.capacityBytes = capacityBytes;
         return next;
     }
 
     /** A disk that holds the same and shares nothing; no faults, no locks. */
     public synchronized SimulatedDisk copy() {
-        return new SimulatedDisk(chance.nextLong(), names.copy());
+        var copy = new SimulatedDisk(chance.nextLong(), names.copy());
+        copy.pageCacheId = pageCacheId + 1;
+        return copy;
     }
 
     private Names turnOff() {
@@ -499,6 +508,11 @@ public final class SimulatedDisk implements Disk {
         locks.put(at, holder);
         openPaths.add(at);
         return () -> unlock(at);
+    }
+
+    @Override
+    public synchronized OptionalLong pageCacheId(Path dir) {
+        return OptionalLong.of(pageCacheId);
     }
 
     /** Simulated mappings are arrays, so the limit of this process does not apply to them. */

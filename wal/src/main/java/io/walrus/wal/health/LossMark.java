@@ -1,0 +1,215 @@
+package io.walrus.wal.health;
+
+import io.walrus.wal.WalException;
+import io.walrus.wal.WalObserver;
+import io.walrus.wal.disk.Disk;
+import io.walrus.wal.disk.DiskFile;
+import io.walrus.wal.disk.DiskFiles;
+import io.walrus.wal.format.LogLayout;
+import io.walrus.wal.format.RunRecord;
+import io.walrus.wal.format.RunRecord.Run;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The durable mark that a log may have lost acknowledged entries, cursor moves or catalog records.
+ * It covers the whole log, because the topics of a lost write are unknown.
+ *
+ * <p>Only an opening sets the mark, and it does so before it removes the evidence. The mark stays
+ * until its {@link Observer} clears it, and has no effect on the log itself.
+ *
+ * <p>Thread-safe. The monitor guards the record, and is held while the format file is written.
+ */
+public final class LossMark {
+
+    /** An observer that gets the mark of its log. */
+    public interface Observer extends WalObserver {
+
+        /** Called once, on one of the log's threads, before a successful opening returns. */
+        void opened(LossMark mark);
+    }
+
+    /** Why writes may be lost. */
+    public enum Cause {
+        UNSYNCED("the log was not closed, and its unsynced writes may not have reached the disk"),
+        FAILED_SYNC("a write or sync failed while acknowledged writes were not yet durable"),
+        DAMAGE("the newest writes in one of the log's files were damaged or missing");
+
+        private final String description;
+
+        Cause(String description) {
+            this.description = description;
+        }
+
+        /** Returns a clause for a message. */
+        public String description() {
+            return description;
+        }
+    }
+
+    /**
+     * A possible loss.
+     *
+     * @param id positive, and greater than that of every earlier loss of this log
+     */
+    public record Loss(long id, Cause cause) {}
+
+    /** By their numbers on disk, from 1. */
+    private static final List<Cause> CAUSES =
+            List.of(Cause.UNSYNCED, Cause.FAILED_SYNC, Cause.DAMAGE);
+
+    private final Disk disk;
+    private final Path dir;
+    private final Clock clock;
+    private volatile RunRecord record;
+    private boolean isSetByThisOpening;
+    private boolean isRunning;
+    private boolean isReleased;
+
+    private LossMark(Disk disk, Path dir, Clock clock, RunRecord record) {
+        this.disk = disk;
+        this.dir = dir;
+        this.clock = clock;
+        this.record = record;
+    }
+
+    /** Returns the latest loss, unless it was cleared. Does not block. */
+    public Optional<Loss> loss() {
+        RunRecord now = record;
+        return now.cause() <= 0
+                ? Optional.empty()
+                : Optional.of(
+                        new Loss(
+                                now.lossId(),
+                                CAUSES.get(Math.min(now.cause(), CAUSES.size()) - 1)));
+    }
+
+    /**
+     * Durably clears the mark, unless it is that of another loss. This blocks for one sync, and
+     * works on a full disk. Whatever the caller has noted about the loss must be durable first.
+     *
+     * @throws WalException CLOSED, or IO if the mark may still be set
+     */
+    public synchronized void clear(Loss noted) {
+        if (isReleased) {
+            throw new WalException(
+                    WalException.Kind.CLOSED, "the log in %s is closed".formatted(dir));
+        }
+        if (loss().equals(Optional.of(noted))) {
+            try {
+                store(record.withLoss(0, noted.id()));
+            } catch (IOException refused) {
+                throw DiskErrors.of("clear the mark of lost writes", dir, refused);
+            }
+        }
+    }
+
+    // ---- for the engine
+
+    /** Reads the mark of a locked directory, and sets it if the previous run's end requires it. */
+    public static LossMark open(Disk disk, Path dir, Clock clock) throws IOException {
+        Optional<RunRecord> found =
+                RunRecord.in(DiskFiles.readAll(disk, dir.resolve(LogLayout.FORMAT)));
+        var mark = new LossMark(disk, dir, clock, found.orElse(RunRecord.NONE));
+        if (found.isEmpty()) {
+            mark.set(Cause.DAMAGE);
+        }
+        mark.judgePreviousRun();
+        return mark;
+    }
+
+    private void judgePreviousRun() throws IOException {
+        if (record.run() == Run.CACHED) {
+            if (record.pageCacheId() == 0 || record.pageCacheId() != pageCacheId()) {
+                set(Cause.UNSYNCED);
+            } else if (FailureMark.isIn(disk, dir)) {
+                set(Cause.FAILED_SYNC);
+            }
+        } else if (record.run() != Run.SYNCED && hasJournal()) {
+            // Only each() leaves a journal, and recovery is about to delete it.
+            store(record.with(Run.SYNCED, 0));
+        }
+    }
+
+    private boolean hasJournal() throws IOException {
+        Path journal = dir.resolve(LogLayout.JOURNAL);
+        return disk.exists(journal)
+                && disk.list(journal).stream().anyMatch(LogLayout::isJournalFile);
+    }
+
+    private long pageCacheId() {
+        return disk.pageCacheId(dir).orElse(0);
+    }
+
+    /** Durably sets the mark. All that one opening finds is one loss. */
+    public synchronized void set(Cause cause) throws IOException {
+        if (!isSetByThisOpening) {
+            // The clock keeps the ids apart if the record itself was lost.
+            long id = Math.max(record.lossId() + 1, clock.millis());
+            store(record.withLoss(CAUSES.indexOf(cause) + 1, id));
+            isSetByThisOpening = true;
+        }
+    }
+
+    /**
+     * Recovery has found writes that no closing has covered. An earlier release leaves no record,
+     * so that is the only sign that it was not closed.
+     */
+    public void foundUnclosedWrites() throws IOException {
+        if (record.run() == Run.UNRECORDED) {
+            set(Cause.UNSYNCED);
+        }
+    }
+
+    /**
+     * Recovery is about to remove a torn write. A closed log has none, unless an earlier release
+     * has run since.
+     */
+    public void beforeCuttingTornWrite() throws IOException {
+        if (record.run() == Run.UNRECORDED || record.run() == Run.CLOSED) {
+            set(Cause.UNSYNCED);
+        }
+    }
+
+    /**
+     * Records a new run, after recovery and before the first acknowledgement.
+     *
+     * @param isSynced whether all that was recovered is durable, and every write will be before it
+     *     is acknowledged
+     */
+    public synchronized void beginRun(boolean isSynced) throws IOException {
+        store(isSynced ? record.with(Run.SYNCED, 0) : record.with(Run.CACHED, pageCacheId()));
+        isRunning = true;
+    }
+
+    /** Records that everything is durable. After a failed opening, that is not known. */
+    public synchronized void endRun() throws IOException {
+        if (isRunning) {
+            store(record.with(Run.CLOSED, 0));
+        }
+    }
+
+    /** The directory is about to be unlocked. */
+    public synchronized void release() {
+        isReleased = true;
+    }
+
+    /** Replaces the format file, which must keep the record. */
+    public interface Replacement {
+        void run(RunRecord kept) throws IOException;
+    }
+
+    public synchronized void replaceFormatFile(Replacement replacement) throws IOException {
+        replacement.run(record);
+    }
+
+    private void store(RunRecord next) throws IOException {
+        try (DiskFile file = disk.awaitingFiles(() -> disk.open(dir.resolve(LogLayout.FORMAT)))) {
+            file.writeAndForce(RunRecord.POSITION, next.bytes());
+        }
+        record = next;
+    }
+}
