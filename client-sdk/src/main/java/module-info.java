@@ -57,6 +57,7 @@ module io.walrus.client {
     exports io.walrus.internal.backup;
     exports io.walrus.internal.store;
     exports io.walrus.internal.wire;
+    exports io.walrus.protocol.internal;
 
     opens io.walrus.cli.access to
             info.picocli;

@@ -760,9 +760,9 @@ final class VerbClient implements WalrusClient {
             return transport.sendApart(take);
         }
         return transport.sendApart(
-                command instanceof GroupCommand take
-                        ? Incarnation.ANY.pin(take)
-                        : (PinnedCommand) command);
+                command instanceof PinnedCommand pinned
+                        ? pinned
+                        : Incarnation.ANY.pin((Command.OnTopic) command));
     }
 
     @Override

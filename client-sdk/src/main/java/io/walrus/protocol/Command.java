@@ -46,7 +46,7 @@ public sealed interface Command extends Request {
         return Optional.empty();
     }
 
-    /** Returns this request without the prefix of a {@link PinnedCommand}. */
+    /** Returns this request without its prefixes, such as that of a {@link PinnedCommand}. */
     default Command unpinned() {
         return this;
     }
@@ -74,6 +74,12 @@ public sealed interface Command extends Request {
 
     /** A command with a prefix. See {@link PinnedCommand}. */
     non-sealed interface Prefixed extends OnTopic {}
+
+    /** A command whose type is not part of the API. Programs must not implement this. */
+    non-sealed interface Internal extends Command {}
+
+    /** An {@link Internal} command that applies to one topic. */
+    non-sealed interface InternalOnTopic extends Internal, OnTopic {}
 
     /** Creates a topic. The reply is {@code OK} even if the topic already exists. */
     record Register(String topic) implements OnTopic {

@@ -1,6 +1,7 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.internal.Fields;
 import java.util.Locale;
 
 /**
@@ -39,7 +40,10 @@ public final class CommandParser {
         Verb verb = VerbIndex.ofKey(verbKey(bytes, start, end));
         Words words = new Words(bytes, start, end);
         if (verb == null) {
-            return words.is(PinnedCommand.PREFIX) ? pinned(bytes, words) : noCommand(words);
+            if (words.is(PinnedCommand.PREFIX)) {
+                return pinned(bytes, words);
+            }
+            return words.is(Fields.PREFIX) ? withFields(bytes, words) : noCommand(words);
         }
         try {
             return verb.read(new Arguments(verb, words, names));
@@ -52,23 +56,20 @@ public final class CommandParser {
     }
 
     /**
-     * Returns the same request for another topic or partition, with its prefix if it has one. The
+     * Returns the same request for another topic or partition, with any prefixes that it has. The
      * arguments are copied, so this is not meant for appends.
      *
      * @throws IllegalArgumentException if the request is not valid with that name
      */
     public static Command.OnTopic withTopic(Command.OnTopic command, String topic) {
-        if (command instanceof PinnedCommand pinned) {
-            return new PinnedCommand(
-                    pinned.topicId(), pinned.groupId(), withTopic(pinned.request(), topic));
-        }
+
         Buffer body = Buffer.buffer(command.verb() + " " + TopicName.check(topic));
-        command.verb().write(command, body);
+        command.verb().write(command.unpinned(), body);
         Request renamed = new CommandParser().parse(body, 0, body.length());
         if (renamed instanceof CommandRefused refused) {
             throw new IllegalArgumentException(refused.message());
         }
-        return (Command.OnTopic) renamed;
+        return Fields.replace(command, (Command.OnTopic) renamed);
     }
 
     private Request pinned(Buffer bytes, Words words) {
@@ -92,6 +93,27 @@ public final class CommandParser {
         return request instanceof Command other
                 ? badPrefix(other.verb() + " does not name a topic")
                 : request;
+    }
+
+    private Request withFields(Buffer bytes, Words words) {
+        Fields fields;
+        try {
+            fields = words.next() ? Fields.parse(bytes, words.start(), words.stop()) : Fields.NONE;
+        } catch (IllegalArgumentException malformed) {
+            return badFields(malformed.getMessage());
+        }
+        if (!words.next() || words.start() == words.end()) {
+            return badFields("expected fields and a request");
+        }
+        if (words.is(Fields.PREFIX) || words.is(PinnedCommand.PREFIX)) {
+            return badFields("expected a verb after the fields, got " + words.text());
+        }
+        Request request = parseWords(bytes, words.start(), words.end());
+        return request instanceof Command command ? fields.on(command) : request;
+    }
+
+    private static CommandRefused badFields(String what) {
+        return new CommandRefused(ErrorCode.BAD_REQUEST, what + "; usage: " + Fields.USAGE);
     }
 
     private static CommandRefused badPrefix(String what) {

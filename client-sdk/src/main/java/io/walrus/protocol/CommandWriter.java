@@ -1,6 +1,7 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.protocol.internal.Fields;
 
 /**
  * Encodes commands as frames. Several frames can be appended to one buffer. This class is stateless
@@ -37,6 +38,10 @@ public final class CommandWriter {
         if (command instanceof PinnedCommand pinned) {
             out.appendString(
                     PinnedCommand.PREFIX + " " + pinned.topicId() + " " + pinned.groupId() + " ");
+        }
+        Fields fields = Fields.of(command);
+        if (!fields.isEmpty()) {
+            out.appendString(fields.prefix());
         }
         out.appendBytes(command.verb().ascii());
         if (command instanceof Command.OnTopic onTopic) {
@@ -109,6 +114,10 @@ public final class CommandWriter {
      * with the frame limit before it sends the command.
      */
     public static long bodyBytesMax(Command command) {
+        Fields fields = Fields.of(command);
+        if (!fields.isEmpty()) {
+            return fields.prefix().length() + bodyBytesMax(Fields.NONE.on(command));
+        }
         if (command instanceof Command.Put || command instanceof Command.Append) {
             String topic = ((Command.OnTopic) command).topic();
             return command.verb().ascii().length + 2L + topic.length() + command.entryBytes();

@@ -32,16 +32,17 @@ public record PinnedCommand(long topicId, long groupId, Command.OnTopic request)
             throw new IllegalArgumentException(
                     "ids must be at least 0, got %d and %d".formatted(topicId, groupId));
         }
+        Command plain = request.unpinned();
         if (request instanceof PinnedCommand
-                || request instanceof Command.Register
-                || request instanceof RecordCommand.Create
-                || request instanceof Command.State
+                || plain instanceof Command.Register
+                || plain instanceof RecordCommand.Create
+                || plain instanceof Command.State
                 || (request.verb().group() == Verb.Group.APPEND
-                        && !(request instanceof Command.AppendNumbered)
-                        && !(request instanceof RecordCommand.Append)
-                        && !(request instanceof RecordCommand.Conditional)
-                        && !(request instanceof BatchCommand.Append)
-                        && !(request instanceof TransactionCommand.AppendRecords))) {
+                        && !(plain instanceof Command.AppendNumbered)
+                        && !(plain instanceof RecordCommand.Append)
+                        && !(plain instanceof RecordCommand.Conditional)
+                        && !(plain instanceof BatchCommand.Append)
+                        && !(plain instanceof TransactionCommand.AppendRecords))) {
             throw new IllegalArgumentException(request.verb() + " cannot be sent with this prefix");
         }
     }
@@ -73,6 +74,6 @@ public record PinnedCommand(long topicId, long groupId, Command.OnTopic request)
 
     @Override
     public Command.OnTopic unpinned() {
-        return request;
+        return (Command.OnTopic) request.unpinned();
     }
 }

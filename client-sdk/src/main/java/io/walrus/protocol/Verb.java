@@ -13,6 +13,9 @@ import java.util.function.Function;
  *
  * <p>The name of the constant is sent on the wire, and consists of at most eight upper-case ASCII
  * letters.
+ *
+ * <p>{@link #values()} may include verbs that only nodes send, and that this page does not list.
+ * They are not part of the API, and a release may remove them.
  */
 public enum Verb {
     PUT(

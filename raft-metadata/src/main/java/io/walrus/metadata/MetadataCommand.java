@@ -22,6 +22,7 @@ public sealed interface MetadataCommand
                 MetadataCommand.Barrier,
                 MetadataCommand.OfRecords,
                 MetadataCommand.OfLaterLevels,
+                MetadataCommand.Internal,
                 ChangeAccess,
                 FoldCommand,
                 MergeUploaded,
@@ -42,6 +43,12 @@ public sealed interface MetadataCommand
      */
     default int featureLevel() {
         return FeatureLevel.FIRST;
+    }
+
+    /** A command whose type is not part of the API. Programs must not implement this. */
+    non-sealed interface Internal extends MetadataCommand {
+        @Override
+        int featureLevel();
     }
 
     /** A change to the cluster's identity or to one of its nodes. */

@@ -3,8 +3,8 @@ package io.walrus.client.connection;
 import io.walrus.internal.Takes;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.internal.Fields;
 
 /** Shortens the commands that wait at a node. */
 final class LongPolls {
@@ -13,14 +13,15 @@ final class LongPolls {
 
     /** A time that has run out counts as 0. */
     static Command waitingAtMost(Command poll, long millis) {
-        return poll.waitMillis() <= millis ? poll : waiting(poll, (int) Math.max(0, millis));
+        return poll.waitMillis() <= millis
+                ? poll
+                : Fields.replace(
+                        poll,
+                        waiting((Command.OnTopic) poll.unpinned(), (int) Math.max(0, millis)));
     }
 
-    private static Command waiting(Command poll, int millis) {
-        if (poll instanceof PinnedCommand pinned) {
-            var request = (Command.OnTopic) waiting(pinned.request(), millis);
-            return new PinnedCommand(pinned.topicId(), pinned.groupId(), request);
-        }
+    private static Command.OnTopic waiting(Command.OnTopic poll, int millis) {
+
         if (poll instanceof Command.Wait wait) {
             return new Command.Wait(wait.topic(), wait.segment(), wait.offset(), millis);
         }

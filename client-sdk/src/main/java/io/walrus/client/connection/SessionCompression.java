@@ -11,12 +11,12 @@ import io.walrus.internal.WholeBatch;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Fields;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,9 +89,7 @@ final class SessionCompression {
             // A longer request is left to the server's limits as it is.
             other = batchAppend(command.unpinned());
         }
-        return other != null && command instanceof PinnedCommand pinned
-                ? new PinnedCommand(pinned.topicId(), pinned.groupId(), other)
-                : other;
+        return other == null ? null : Fields.replace(command, other);
     }
 
     private static BatchCommand.@Nullable Read batchRead(PlacedRead read) {

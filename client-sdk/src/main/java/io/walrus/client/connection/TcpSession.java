@@ -14,7 +14,7 @@ import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.FrameRefused;
 import io.walrus.protocol.MalformedReplyException;
 import io.walrus.protocol.Reply;
-import io.walrus.protocol.ReplyParser;
+import io.walrus.protocol.internal.Fields;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
@@ -207,7 +207,7 @@ final class TcpSession implements FrameHandler {
         }
         Reply reply;
         try {
-            reply = ReplyParser.parse(request.command.verb(), bytes, start, end);
+            reply = Fields.readReply(request.command, bytes, start, end);
             reply = compression.received(request.sent, reply, end - start);
         } catch (MalformedReplyException | IllegalArgumentException malformed) {
             inFlight.poll();
@@ -222,7 +222,7 @@ final class TcpSession implements FrameHandler {
             return;
         }
         heard = true;
-        if (request.command instanceof Command.Hello) {
+        if (request.command.unpinned() instanceof Command.Hello) {
             owner.onHello(reply);
         }
         inFlight.poll();

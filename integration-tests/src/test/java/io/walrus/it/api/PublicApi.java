@@ -3,6 +3,8 @@ package io.walrus.it.api;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import io.walrus.protocol.Verb;
+import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;
 import java.util.Map;
@@ -68,6 +70,9 @@ final class PublicApi {
                     "io.walrus.wal.FsyncPolicy",
                     "io.walrus.wal.ReadConsistency");
 
+    /** The commands in this package, and their constants in {@link Verb}, are not in the API. */
+    static final String INTERNAL_COMMANDS = "io.walrus.protocol.internal";
+
     /** Constants whose value describes the current release, and is therefore not pinned. */
     static final Set<String> CHANGING_CONSTANTS = Set.of("io.walrus.metadata.FeatureLevel.NEWEST");
 
@@ -106,6 +111,13 @@ final class PublicApi {
             }
         }
         return found;
+    }
+
+    /** An enum cannot have a private constant, so the Javadoc hides such a verb instead. */
+    static boolean isInternalVerb(Field field) {
+        return field.getDeclaringClass() == Verb.class
+                && field.isEnumConstant()
+                && Verb.valueOf(field.getName()).kind().getPackageName().equals(INTERNAL_COMMANDS);
     }
 
     static Class<?> load(String name) throws ClassNotFoundException {

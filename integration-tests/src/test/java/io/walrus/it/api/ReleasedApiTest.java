@@ -4,19 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.client.WalrusClient;
 import io.walrus.it.released.Release;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.Verb;
 import io.walrus.wal.Wal;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleFinder;
+import java.lang.reflect.Field;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +44,8 @@ class ReleasedApiTest {
     private static final Path ROOT = Path.of(System.getProperty("walrus.root", ".."));
     private static final String REVIEWED =
             "integration-tests/src/test/resources/unreleased-api.txt";
+    private static final Pattern HIDDEN_CONSTANT =
+            Pattern.compile("@hidden[^/]*\\*/\\s*([A-Z]+)\\(");
 
     @ParameterizedTest
     @EnumSource
@@ -59,10 +68,7 @@ class ReleasedApiTest {
 
     @Test
     void everyNewPublicTypeIsOnTheReviewedList() throws Exception {
-        var unreleased = new TreeSet<>(PublicApi.signatures().keySet());
-        for (Release release : Release.values()) {
-            unreleased.removeAll(read(release.file("api.txt")).keySet());
-        }
+        Set<String> unreleased = unreleasedTypes();
         List<String> reviewed =
                 Files.readAllLines(ROOT.resolve(REVIEWED)).stream()
                         .map(String::strip)
@@ -81,6 +87,58 @@ class ReleasedApiTest {
                 .filteredOn(name -> !unreleased.contains(name))
                 .as("types that are released or not in the API; remove them from %s", REVIEWED)
                 .isEmpty();
+    }
+
+    /** The reviewed list makes no exception to this rule. */
+    @Test
+    void newCommandsOfNodesAndOfTheMetadataAreInternal() throws Exception {
+        assertThat(commandsOfNodes(unreleasedTypes()))
+                .as("public commands that belong in an internal package; see CONTRIBUTING.md")
+                .isEmpty();
+        assertThat(commandsOfNodes(PublicApi.signatures().keySet()))
+                .contains(Command.Store.class, MetadataCommand.RollOver.class)
+                .doesNotContain(Command.Put.class);
+    }
+
+    @Test
+    void javadocHidesExactlyTheInternalVerbs() throws Exception {
+        String source =
+                Files.readString(
+                        ROOT.resolve("client-sdk/src/main/java/io/walrus/protocol/Verb.java"));
+        List<String> hidden =
+                HIDDEN_CONSTANT.matcher(source).results().map(found -> found.group(1)).toList();
+
+        assertThat(Stream.of(Verb.class.getFields()).filter(PublicApi::isInternalVerb))
+                .extracting(Field::getName)
+                .as("the verbs that need the Javadoc tag @hidden")
+                .containsExactlyInAnyOrderElementsOf(hidden);
+    }
+
+    private static Set<String> unreleasedTypes() throws Exception {
+        var unreleased = new TreeSet<>(PublicApi.signatures().keySet());
+        for (Release release : Release.values()) {
+            unreleased.removeAll(read(release.file("api.txt")).keySet());
+        }
+        return unreleased;
+    }
+
+    private static List<Class<?>> commandsOfNodes(Set<String> names) throws Exception {
+        var found = new ArrayList<Class<?>>();
+        for (String name : names) {
+            Class<?> type = PublicApi.load(name);
+            boolean isOfMetadata =
+                    MetadataCommand.class.isAssignableFrom(type)
+                            && type != MetadataCommand.Internal.class;
+            if (isOfMetadata
+                    || Stream.of(Verb.values())
+                            .anyMatch(
+                                    verb ->
+                                            verb.kind() == type
+                                                    && verb.access() == Verb.Access.NODES)) {
+                found.add(type);
+            }
+        }
+        return found;
     }
 
     /** The node is not a Java module, so the compiler does not check this. */

@@ -186,7 +186,8 @@ final class Signatures {
 
     private void addFields() {
         for (Field field : withProtected(type.getFields(), Class::getDeclaredFields)) {
-            if (field.getDeclaringClass().getName().startsWith(OWN)) {
+            if (field.getDeclaringClass().getName().startsWith(OWN)
+                    && !PublicApi.isInternalVerb(field)) {
                 int modifiers = field.getModifiers();
                 lines.add(
                         (Modifier.isProtected(modifiers) ? "protected " : "")

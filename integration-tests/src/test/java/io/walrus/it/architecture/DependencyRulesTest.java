@@ -89,9 +89,9 @@ class DependencyRulesTest {
         var found = new TreeMap<String, Set<String>>();
         for (JavaClass from : CLASSES) {
             from.getDirectDependenciesFromSelf().stream()
-                    .map(dependency -> dependency.getTargetClass().getPackageName())
+                    .map(dependency -> packageOf(dependency.getTargetClass()))
                     .filter(to -> to.startsWith("io.walrus"))
-                    .filter(to -> !to.equals(from.getPackageName()))
+                    .filter(to -> !to.equals(packageOf(from)))
                     .filter(to -> !ALLOWED.getOrDefault(lineOf(from), Set.of()).contains(to))
                     .forEach(
                             to ->
@@ -105,7 +105,12 @@ class DependencyRulesTest {
     /** An entry point has a line of its own; all others use that of their package. */
     private static String lineOf(JavaClass from) {
         String topLevel = from.getName().replaceFirst("\\$.*", "");
-        return ALLOWED.containsKey(topLevel) ? topLevel : from.getPackageName();
+        return ALLOWED.containsKey(topLevel) ? topLevel : packageOf(from);
+    }
+
+    /** The internal cases of a sealed type implement it, and its package has to know them. */
+    private static String packageOf(JavaClass type) {
+        return type.getPackageName().replaceFirst("(protocol|metadata)\\.internal$", "$1");
     }
 
     @Test
@@ -178,7 +183,7 @@ class DependencyRulesTest {
         // A package that only groups others has no code that could import anything.
         CLASSES.stream()
                 .filter(c -> !c.getSimpleName().equals("package-info"))
-                .forEach(c -> packages.add(c.getPackageName()));
+                .forEach(c -> packages.add(packageOf(c)));
         assertThat(packages).isSubsetOf(ALLOWED.keySet());
     }
 

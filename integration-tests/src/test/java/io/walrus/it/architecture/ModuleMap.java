@@ -9,7 +9,8 @@ import java.util.TreeSet;
 /**
  * The allowed dependencies between packages: one line for each package, and one for a class that is
  * the entry point to packages which import its own. The packages of the client and the node, except
- * the protocol, may also use {@code text}.
+ * the protocol, may also use {@code text}. The lines of {@code protocol} and {@code metadata}
+ * include their subpackage {@code internal}.
  */
 final class ModuleMap {
 

@@ -2,18 +2,23 @@ package io.walrus.it.simulation;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.ServerCheck;
 import io.walrus.client.WalrusClientException;
 import io.walrus.node.adapter.tcp.SessionlessThrottle;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.CommandParser;
+import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.Fields;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -36,8 +41,28 @@ final class Socket {
         private final Promise<Reply> answer = Promise.promise();
         private @Nullable Reply reply;
 
+        /** The server's copy, so that the fields of a lost reply do not reach the sender. */
+        private final Command received;
+
         Call(Command command) {
             this.command = command;
+            this.received = Fields.of(command).isEmpty() ? command : overTheWire(command);
+        }
+
+        private static Command overTheWire(Command command) {
+            Buffer frame = Buffer.buffer();
+            CommandWriter.append(frame, command);
+            return (Command) new CommandParser().parse(frame, Integer.BYTES, frame.length());
+        }
+
+        void complete(Reply served) {
+            if (Fields.of(command).isEmpty()) {
+                answer.complete(served);
+                return;
+            }
+            Buffer frame = Buffer.buffer();
+            Fields.of(received).writeReply(frame, served);
+            answer.complete(Fields.readReply(command, frame, Integer.BYTES, frame.length()));
         }
     }
 
@@ -161,7 +186,7 @@ final class Socket {
 
     private void serve(List<Call> read) {
         received.addAll(read);
-        List<Command> commands = read.stream().map(call -> call.command).toList();
+        List<Command> commands = read.stream().map(call -> call.received).toList();
         throttle.ifPresentOrElse(
                 quota -> quota.admit(commands, admitted -> start(read, admitted)),
                 () -> start(read, commands));
@@ -188,7 +213,7 @@ final class Socket {
 
     private void complete(Call call) {
         if (sent.remove(call)) {
-            call.answer.complete(call.reply);
+            call.complete(Objects.requireNonNull(call.reply));
         }
     }
 

@@ -6,6 +6,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.WalrusClientException;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.task.Scheduler;
 import io.walrus.protocol.Command;
@@ -13,6 +14,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Fields;
 import io.walrus.text.JsonText;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -28,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -56,6 +59,7 @@ public final class PeerLinks {
     private final LongAdder forwardedQuestions = new LongAdder();
     private volatile List<Context> loops = List.of();
     private volatile Supplier<Set<Integer>> liveNodes = Set::of;
+    private volatile IntSupplier featureLevel = () -> FeatureLevel.FIRST;
 
     /** Links over TCP. */
     public PeerLinks(Vertx vertx, PeerOptions options, Scheduler scheduler) {
@@ -80,6 +84,20 @@ public final class PeerLinks {
     /** Sets the source of the nodes that have a lease and are not drained. */
     public void preferLive(Supplier<Set<Integer>> nodes) {
         liveNodes = nodes;
+    }
+
+    /** Sets the source of the cluster's feature level, which decides whether fields are sent. */
+    public void followLevel(IntSupplier level) {
+        featureLevel = level;
+    }
+
+    /** Leaves out a request's fields while a member may be too old to parse them. */
+    public static Command.OnTopic readableAt(int level, Command.OnTopic request) {
+        return fieldsAt(level, request).on(request);
+    }
+
+    private static Fields fieldsAt(int level, Command request) {
+        return level >= FeatureLevel.INTEGRITY ? Fields.of(request) : Fields.NONE;
     }
 
     /** Orders the nodes to ask in turn. One that is not live may answer, but perhaps slowly. */
@@ -169,7 +187,8 @@ public final class PeerLinks {
 
     /** Sends a request that is not about a topic; always completes. */
     public CompletionStage<Reply> askNode(NodeMetadata node, Command command) {
-        return orError(pool.forRequests(node, "", Lane.of(command)).send(command));
+        Command readable = fieldsAt(featureLevel.getAsInt(), command).on(command);
+        return orError(pool.forRequests(node, "", Lane.of(command)).send(readable));
     }
 
     /** Sends a WAIT to an older node, on a connection of its own; true if there is an entry. */
@@ -200,7 +219,7 @@ public final class PeerLinks {
     private void sendToReplica(
             NodeMetadata node, Command.OnTopic command, CompletableFuture<Reply> reply) {
         pool.forReplicas(node, command.topic(), true)
-                .send(command)
+                .send(readableAt(featureLevel.getAsInt(), command))
                 .onComplete(reply::complete, reply::completeExceptionally);
     }
 
@@ -232,15 +251,16 @@ public final class PeerLinks {
     }
 
     /** A node of an earlier release does not know the prefix, and gets the request without it. */
-    private static Future<Reply> send(PeerTransport.Connection client, Command.OnTopic command) {
-        if (!(command instanceof PinnedCommand)) {
+    private Future<Reply> send(PeerTransport.Connection client, Command.OnTopic request) {
+        Command.OnTopic command = readableAt(featureLevel.getAsInt(), request);
+        if (!(command instanceof PinnedCommand pinned)) {
             return client.send(command);
         }
         return client.send(command)
                 .compose(
                         reply ->
                                 reply instanceof Reply.Err err && err.code() == ErrorCode.NO_COMMAND
-                                        ? client.send(command.unpinned())
+                                        ? client.send(pinned.request())
                                         : Future.succeededFuture(reply));
     }
 
@@ -290,14 +310,14 @@ public final class PeerLinks {
                 .onSuccess(whenDone::accept);
     }
 
-    private static Future<ForwardedAppend> sendAtomic(
+    private Future<ForwardedAppend> sendAtomic(
             PeerTransport.Connection client, Command.OnTopic append, int count) {
         return send(client, append)
                 .otherwise(PeerLinks::failed)
                 .map(reply -> ofBatch(count, reply));
     }
 
-    private static Future<ForwardedAppend> send(
+    private Future<ForwardedAppend> send(
             PeerTransport.Connection client,
             List<Buffer> entries,
             boolean isAtomic,

@@ -16,6 +16,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.Fields;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -218,7 +219,9 @@ public final class Call<T> {
     /** Routes this request anew, with a {@link #coordinatorSelector} and the same deadline. */
     public CompletionStage<T> toCoordinator(long selector) {
         var result = new CompletableFuture<T>();
-        var pinned = new PinnedCommand(request.pin().foundTopicId(), selector, request.command());
+        var pinned =
+                new PinnedCommand(
+                        request.pin().foundTopicId(), selector, fields().on(request.command()));
         router.attempt(
                 new RoutedRequest(
                         pinned,
@@ -242,6 +245,11 @@ public final class Call<T> {
 
     public RoutedRequest request() {
         return request;
+    }
+
+    /** Returns the request's optional fields, which also take those of the reply. */
+    public Fields fields() {
+        return request.pin().fields();
     }
 
     public Requester requester() {

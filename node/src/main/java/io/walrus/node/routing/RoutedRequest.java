@@ -8,13 +8,14 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Fields;
 import java.util.function.Consumer;
 
 /**
  * A request other than an append.
  *
- * @param command the request without its prefix
- * @param pin the incarnations that its sender means
+ * @param command the request without its prefixes
+ * @param pin what its prefixes say
  * @param isForwarded another node forwarded it: it is answered or refused at once, never forwarded
  *     again
  * @param deadlineNanos until when it may wait for a node that can answer
@@ -33,8 +34,9 @@ public record RoutedRequest(
      *
      * @param foundTopicId the topic that this node found under the name, and names when it forwards
      *     the request
+     * @param fields are forwarded with the request, and receive those of the reply
      */
-    public record Pin(long topicId, long groupId, long foundTopicId) {}
+    public record Pin(long topicId, long groupId, long foundTopicId, Fields fields) {}
 
     /** Takes a request as it was received, with or without a prefix. */
     public RoutedRequest(
@@ -46,8 +48,8 @@ public record RoutedRequest(
         this(
                 (Command.OnTopic) sent.unpinned(),
                 sent instanceof PinnedCommand pinned
-                        ? new Pin(pinned.topicId(), pinned.groupId(), 0)
-                        : new Pin(0, 0, 0),
+                        ? new Pin(pinned.topicId(), pinned.groupId(), 0, Fields.of(sent))
+                        : new Pin(0, 0, 0, Fields.of(sent)),
                 isForwarded,
                 deadlineNanos,
                 requester,
@@ -56,13 +58,13 @@ public record RoutedRequest(
 
     /** The same request after this node has found its topic. */
     public RoutedRequest forTopic(long topicId) {
-        var found = new Pin(pin.topicId(), pin.groupId(), topicId);
+        var found = new Pin(pin.topicId(), pin.groupId(), topicId, pin.fields());
         return new RoutedRequest(command, found, isForwarded, deadlineNanos, requester, answer);
     }
 
     /** The request as it is sent to another node, which must not apply it to a later topic. */
     Command.OnTopic toForward() {
-        return new PinnedCommand(pin.foundTopicId(), pin.groupId(), command);
+        return new PinnedCommand(pin.foundTopicId(), pin.groupId(), pin.fields().on(command));
     }
 
     /** The same question in other words, with an answer of its own, that waits for no leader. */

@@ -11,6 +11,7 @@ import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.ListenerAddresses;
 import io.walrus.metadata.Loss;
+import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeTraits;
 import io.walrus.metadata.PendingRestore;
 import io.walrus.metadata.ProducerCheckpoint;
@@ -21,6 +22,7 @@ import io.walrus.metadata.StoreClaims;
 import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.TrimPoint;
+import io.walrus.metadata.internal.InternalCommands;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,13 +40,18 @@ final class TypeNames {
      * released API and the stored formats check that.
      */
     static NamedType[] of(Class<?> type) {
+        if (type == MetadataCommand.Internal.class) {
+            return of(InternalCommands.kinds());
+        }
         if (!type.isSealed()) {
             String name = new KebabCaseStrategy().translate(type.getSimpleName());
             return new NamedType[] {new NamedType(type, name)};
         }
-        return Stream.of(type.getPermittedSubclasses())
-                .flatMap(subtype -> Stream.of(of(subtype)))
-                .toArray(NamedType[]::new);
+        return of(Stream.of(type.getPermittedSubclasses()));
+    }
+
+    private static NamedType[] of(Stream<Class<?>> types) {
+        return types.flatMap(type -> Stream.of(of(type))).toArray(NamedType[]::new);
     }
 
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")

@@ -83,7 +83,7 @@ public final class SessionlessRequests {
             DataPlaneWiring node, Command command, boolean isPeer, Consumer<Reply> answer) {
         if (command.verb().group() == Verb.Group.APPEND) {
             append(node, List.of(command), isPeer, List.of(answer));
-        } else if (command instanceof Command.Bulk bulk) {
+        } else if (command.unpinned() instanceof Command.Bulk bulk) {
             BulkRequests.answer(
                     bulk,
                     (one, reply) -> node.router().ask(one, isPeer, () -> true, reply),

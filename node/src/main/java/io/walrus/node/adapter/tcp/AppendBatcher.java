@@ -108,48 +108,49 @@ final class AppendBatcher {
     void start(List<Request> requests) {
         this.requests = requests;
         for (int i = 0; i < requests.size(); i++) {
-            Request request = requests.get(i);
-            if (request instanceof Command.Put put) {
+            if (requests.get(i) instanceof Command.Put put) {
                 add(batchFor(put.topic(), 0), put.payload(), i);
-            } else if (request instanceof Command.Append append) {
-                add(batchFor(append.topic(), 0), append.payload(), i);
-            } else if (request instanceof Command.AppendTo append) {
-                add(batchFor(append.topic(), append.segment()), append.payload(), i);
-            } else if (request instanceof Command.AppendBatch batch) {
-                sendAtomic(Destination.of(batch.topic(), 0), Verb.APPENDB, -1, batch.entries(), i);
-            } else if (request instanceof Command.BatchTo batch) {
-                sendAtomic(
-                        Destination.of(batch.topic(), batch.segment()),
-                        Verb.BATCHTO,
-                        -1,
-                        batch.entries(),
-                        i);
-            } else if (request instanceof Command.AppendNumbered numbered) {
-                addNumbered(numbered, 0, i);
-            } else if (request instanceof PinnedCommand pinned
-                    && pinned.request() instanceof Command.AppendNumbered numbered) {
-                addNumbered(numbered, pinned.topicId(), i);
-            } else if (request instanceof Command command
-                    && command.unpinned() instanceof RecordCommand.Append records) {
-                addRecords(records, topicIdOf(command), originOf(command), i);
-            } else if (request instanceof Command command
-                    && command.unpinned() instanceof RecordCommand.Conditional append) {
-                sendConditional(append, topicIdOf(command), i);
-            } else if (request instanceof Command command
-                    && command.unpinned() instanceof TransactionCommand.AppendRecords records) {
-                sendInTransaction(records, topicIdOf(command), originOf(command), i);
-            } else if (isPeer
-                    && request instanceof Command command
-                    && command.unpinned() instanceof BatchCommand.Append append) {
-                addForwarded(command, append, i);
             } else {
-                settle.settle(
-                        i,
-                        new Reply.Err(
-                                ErrorCode.UNSUPPORTED, "this server does not support " + request));
+                start((Command) requests.get(i), i);
             }
         }
         sendAll();
+    }
+
+    private void start(Command sent, int index) {
+        Command request = sent.unpinned();
+        if (request instanceof Command.Put put) {
+            add(batchFor(put.topic(), 0), put.payload(), index);
+        } else if (request instanceof Command.Append append) {
+            add(batchFor(append.topic(), 0), append.payload(), index);
+        } else if (request instanceof Command.AppendTo append) {
+            add(batchFor(append.topic(), append.segment()), append.payload(), index);
+        } else if (request instanceof Command.AppendBatch batch) {
+            sendAtomic(Destination.of(batch.topic(), 0), Verb.APPENDB, -1, batch.entries(), index);
+        } else if (request instanceof Command.BatchTo batch) {
+            Destination to = Destination.of(batch.topic(), batch.segment());
+            sendAtomic(to, Verb.BATCHTO, -1, batch.entries(), index);
+        } else if (request instanceof Command.AppendNumbered numbered) {
+            addNumbered(numbered, topicIdOf(sent), index);
+        } else if (request instanceof RecordCommand.Append records) {
+            addRecords(records, topicIdOf(sent), originOf(sent), index);
+        } else if (request instanceof RecordCommand.Conditional append) {
+            sendConditional(append, topicIdOf(sent), index);
+        } else if (request instanceof TransactionCommand.AppendRecords records) {
+            sendInTransaction(records, topicIdOf(sent), originOf(sent), index);
+        } else if (isPeer && request instanceof BatchCommand.Append append) {
+            addForwarded(sent, append, index);
+        } else {
+            settle.settle(
+                    index,
+                    new Reply.Err(ErrorCode.UNSUPPORTED, "this server does not support " + sent));
+        }
+    }
+
+    /** A check of the class is cheaper than one of an interface, and nearly always enough. */
+    private static boolean isPut(Request append) {
+        return append instanceof Command.Put
+                || ((Command) append).unpinned() instanceof Command.Put;
     }
 
     private static long topicIdOf(Command append) {
@@ -549,8 +550,7 @@ final class AppendBatcher {
         private void settleFrom(int from, int count, AppendResult result) {
             for (int i = 0; i < count; i++) {
                 int index = indexes[from + i];
-                settle.settle(
-                        index, replyOf(result, i, !(requests.get(index) instanceof Command.Put)));
+                settle.settle(index, replyOf(result, i, !isPut(requests.get(index))));
             }
         }
     }

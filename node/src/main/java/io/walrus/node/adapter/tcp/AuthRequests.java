@@ -72,7 +72,8 @@ final class AuthRequests {
 
     /** Starts a batch that has just arrived, if it is a renewal. An AUTH is alone in its batch. */
     void onReceived(RequestBatch batch) {
-        if (batch.requests.get(0) instanceof Command.Auth auth
+        if (batch.requests.get(0) instanceof Command command
+                && command.unpinned() instanceof Command.Auth auth
                 && early.size() < EARLY_MAX
                 && login.leftMillis() > 0
                 && WebTokens.looksLikeOne(auth.token())) {

@@ -7,6 +7,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.Refusal;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
+import io.walrus.protocol.internal.Fields;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -45,20 +46,22 @@ final class BulkRequests {
         for (int i = 0; i < requests.size(); i++) {
             int index = i;
             if (requests.get(i) instanceof Refusal refusal) {
-                collector.add(index, refusal.toReply());
+                collector.add(index, Fields.NONE, refusal.toReply());
             } else {
-                route.accept(
-                        (Command.OnTopic) requests.get(i), reply -> collector.add(index, reply));
+                var request = (Command.OnTopic) requests.get(i);
+                route.accept(request, reply -> collector.add(index, Fields.of(request), reply));
             }
         }
     }
 
-    private void add(int index, Reply reply) {
+    private void add(int index, Fields fields, Reply reply) {
         synchronized (this) {
             long size = ReplyMemory.bytesOf(reply);
             if (bytes + size <= REPLY_BYTES_MAX) {
                 bytes += size;
-                replies.set(index, BulkFormat.entryOf(reply));
+                Buffer frame = Buffer.buffer();
+                fields.writeReply(frame, reply);
+                replies.set(index, frame.slice(Integer.BYTES, frame.length()));
             }
             if (--missing > 0) {
                 return;

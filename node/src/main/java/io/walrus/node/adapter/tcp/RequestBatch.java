@@ -10,9 +10,9 @@ import io.walrus.node.task.Reservation;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Refusal;
 import io.walrus.protocol.Reply;
-import io.walrus.protocol.ReplyWriter;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Fields;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -314,10 +314,11 @@ final class RequestBatch {
             int index = written++;
             Reply reply = replies[index];
             replies[index] = null;
-            ReplyWriter.append(
-                    out, rights == null ? reply : rights.checked(requests.get(index), reply));
+            Request request = requests.get(index);
+            Fields.of(request)
+                    .writeReply(out, rights == null ? reply : rights.checked(request, reply));
             if (reply instanceof Reply.Err
-                    && requests.get(index) instanceof Refusal refusal
+                    && request instanceof Refusal refusal
                     && refusal.closesConnection()) {
                 return true;
             }

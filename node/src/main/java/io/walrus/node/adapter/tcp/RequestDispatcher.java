@@ -27,6 +27,7 @@ import io.walrus.protocol.Refusal;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Fields;
 import io.walrus.text.JsonText;
 import java.util.ArrayList;
 import java.util.List;
@@ -261,12 +262,20 @@ final class RequestDispatcher {
             return Optional.of(
                     new Reply.Err(ErrorCode.BAD_TOPIC, TopicKind.of(on.topic()).whyReserved()));
         }
-        return command.verb().access() == Verb.Access.NODES && !isPeer
+        Optional<String> ofNodes = isPeer ? Optional.empty() : partOfNodes(command);
+        return ofNodes.isPresent()
                 ? Optional.of(
                         new Reply.Err(
                                 ErrorCode.FORBIDDEN,
-                                "only nodes of the cluster may send " + command.verb()))
+                                "only nodes of the cluster may send " + ofNodes.get()))
                 : gate.refusal(command).or(() -> deadLetterRefusal(command));
+    }
+
+    /** Returns the verb or the field of a request that clients may not send, if it has one. */
+    private static Optional<String> partOfNodes(Command command) {
+        return command.verb().access() == Verb.Access.NODES
+                ? Optional.of(command.verb().name())
+                : Fields.of(command).firstOfNodes().map(name -> "the field " + name);
     }
 
     private Optional<Reply> deadLetterRefusal(Command command) {
@@ -371,11 +380,12 @@ final class RequestDispatcher {
             answer.accept(refusal.toReply());
             return;
         }
-        var command = (Command) request;
-        if (LimitedPartitions.appliesTo(gate, command)) {
-            replyWith(LimitedPartitions.answer(gate, command, plane), answer);
+        var sent = (Command) request;
+        if (LimitedPartitions.appliesTo(gate, sent)) {
+            replyWith(LimitedPartitions.answer(gate, sent, plane), answer);
             return;
         }
+        Command command = sent.unpinned();
         switch (command.verb()) {
             case STATE -> state(((Command.State) command).topic(), answer);
             case METRICS -> report(isPeer ? reports::metricsForPeer : reports::metrics, answer);
@@ -417,7 +427,7 @@ final class RequestDispatcher {
             case BULK -> BulkRequests.answer((Command.Bulk) command, this::route, answer);
 
             case AUTH -> replyWith(introduce(((Command.Auth) command).token()), answer);
-            default -> verbs.answer(command, isPeer, requesters.apply(command), answer);
+            default -> verbs.answer(sent, isPeer, requesters.apply(sent), answer);
         }
     }
 

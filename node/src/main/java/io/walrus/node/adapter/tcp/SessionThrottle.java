@@ -10,10 +10,10 @@ import io.walrus.node.security.access.QuotaAccount;
 import io.walrus.node.security.access.Quotas;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Fields;
 import java.util.function.Supplier;
 
 /**
@@ -115,12 +115,12 @@ final class SessionThrottle {
 
     /** A lower byte limit would make the node expand batches, and so cost the reader more. */
     private Request shortened(Request request, int bytes) {
-        if (request instanceof PinnedCommand pinned) {
-            return new PinnedCommand(
-                    pinned.topicId(),
-                    pinned.groupId(),
-                    (Command.OnTopic) shortened(pinned.request(), bytes));
-        }
+        return request instanceof Command.OnTopic sent
+                ? Fields.replace(sent, (Command.OnTopic) limited(sent.unpinned(), bytes))
+                : request;
+    }
+
+    private Request limited(Command request, int bytes) {
         if (request instanceof BatchCommand.Read read) {
             return new BatchCommand.Read(
                     read.topic(),

@@ -78,7 +78,7 @@ public final class NativeVerbs {
     }
 
     /**
-     * Lowers the byte limit of a read that is not pinned, and returns any other request unchanged.
+     * Lowers the byte limit of a read without prefixes, and returns any other request unchanged.
      */
     public Request limited(Request request, int bytesMax) {
 

@@ -11,6 +11,7 @@ import io.walrus.node.task.Requester;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Fields;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -126,7 +127,8 @@ public final class VerbTable {
         for (Verb verb : verbsOf(kind)) {
             unrouted.put(
                     verb,
-                    (command, isPeer, requester) -> handler.answer(kind.cast(command), isPeer));
+                    (command, isPeer, requester) ->
+                            handler.answer(withoutFields(kind, command), isPeer));
         }
     }
 
@@ -139,8 +141,23 @@ public final class VerbTable {
             unrouted.put(
                     verb,
                     (command, isPeer, requester) ->
-                            handler.apply(kind.cast(command), requester.chargedUser()));
+                            handler.apply(withoutFields(kind, command), requester.chargedUser()));
         }
+    }
+
+    /** Likewise, for a handler that is given the request's fields. */
+    <C extends Command> void withFields(
+            Class<C> kind, BiFunction<C, Fields, CompletionStage<Reply>> handler) {
+        for (Verb verb : verbsOf(kind)) {
+            unrouted.put(
+                    verb,
+                    (command, isPeer, requester) ->
+                            handler.apply(withoutFields(kind, command), Fields.of(command)));
+        }
+    }
+
+    private static <C> C withoutFields(Class<C> kind, Command command) {
+        return kind.cast(Fields.NONE.on(command));
     }
 
     @Nullable Unrouted unroutedHandlerOf(Verb verb) {

@@ -20,6 +20,7 @@ import io.walrus.protocol.Partition;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.Fields;
 import io.walrus.report.Excess;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -59,16 +60,17 @@ final class WholeTopics {
 
     void answer(Command.OnTopic sent, Requester requester, Consumer<Reply> answer) {
         var command = (Command.OnTopic) sent.unpinned();
+        Command.OnTopic toEach = Fields.of(sent).on(command);
         List<TopicMetadata> partitions = metadata.view().partitionsOf(sent.topic());
         if (partitions.isEmpty()) {
             answer.accept(Reply.Err.unknownTopic(sent.topic()));
         } else if (command instanceof Command.Get
                 || command instanceof Command.GetBatch
                 || command instanceof Command.GetCounted) {
-            take(command, partitions, requester, answer);
+            take(toEach, partitions, requester, answer);
         } else if (command instanceof RecordCommand.WaitAny
                 || (command instanceof Command.Wait wait && wait.isAtSharedCursor())) {
-            waits.awaitAny(partitions, router.request(command, requester, answer));
+            waits.awaitAny(partitions, router.request(toEach, requester, answer));
         } else if (command instanceof GroupCommand.TakeAny any) {
             Answer.of(answer).completeWith(PeerCalls.TAKEN, takes.answer(any, requester));
         } else if (WholeTopicGroups.covers(command)) {
@@ -78,12 +80,12 @@ final class WholeTopics {
             Answer.of(answer)
                     .completeWith(
                             ReplyCodecs.DONE,
-                            askAll(command, partitions, ReplyCodecs.DONE).thenAccept(done -> {}));
+                            askAll(toEach, partitions, ReplyCodecs.DONE).thenAccept(done -> {}));
         } else if (command instanceof Command.Excess) {
             Answer.of(answer)
                     .completeWith(
                             ReplyCodecs.EXCESS,
-                            askAll(command, partitions, ReplyCodecs.EXCESS)
+                            askAll(toEach, partitions, ReplyCodecs.EXCESS)
                                     .thenApply(
                                             each ->
                                                     each.stream()

@@ -177,6 +177,7 @@ public final class DataPlaneWiring {
 
         store.openRemoteReads(metadata, memory.budget(NodeMemory.Use.READ_AHEAD));
         peers.preferLive(liveNodes);
+        peers.followLevel(() -> metadata.view().featureLevel());
         var reads = new SegmentReader(self, metadata, store, peers);
         var participants = new Participants(metadata, () -> requests().transactions(), scheduler);
         var appends =

@@ -15,6 +15,7 @@ import io.walrus.node.observe.health.Verdict;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.observe.status.TopicCensus;
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.internal.Fields;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.MetricsReport.LogIndex;
 import io.walrus.report.ReportJson;
@@ -221,7 +222,9 @@ public final class NodeReports {
                         status.view().featureLevel() >= FeatureLevel.RECORDS,
                         wantsToken,
                         server.verbs(),
-                        List.of("FOR"),
+                        status.view().featureLevel() >= FeatureLevel.INTEGRITY
+                                ? List.of("FOR", Fields.PREFIX)
+                                : List.of("FOR"),
                         logins);
         long expiredMillis = Math.max(0, -TimeUnit.NANOSECONDS.toMillis(status.leaseNanosLeft()));
         boolean isSick = status.sickNodes().isAvoided(hello.node());

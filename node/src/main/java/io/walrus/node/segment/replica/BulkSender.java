@@ -4,12 +4,14 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.BulkFormat;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.MalformedReplyException;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Fields;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -72,11 +74,12 @@ final class BulkSender implements ReplicaLinks.Sender {
 
     @Override
     public CompletionStage<Reply> send(NodeMetadata node, Command.OnTopic command) {
-        if (metadata.view().featureLevel() < FeatureLevel.BATCHES || !isSmall(command)) {
+        int level = metadata.view().featureLevel();
+        if (level < FeatureLevel.BATCHES || !isSmall(command)) {
             return single.send(node, command);
         }
         var to = new Destination(node, command.verb());
-        var call = new Call(command, new CompletableFuture<>());
+        var call = new Call(PeerLinks.readableAt(level, command), new CompletableFuture<>());
         Backlog backlog;
         synchronized (this) {
             backlog = backlogs.computeIfAbsent(to, first -> new Backlog());
@@ -147,14 +150,16 @@ final class BulkSender implements ReplicaLinks.Sender {
         }
     }
 
+    /** An empty entry stands for a reply that did not fit. */
     private void complete(Destination to, Call call, Buffer entry) {
         CompletionStage<Reply> reply;
         try {
             reply =
-                    BulkFormat.replyIn(entry, to.verb())
-                            .map(CompletableFuture::completedStage)
-                            .orElseGet(() -> single.send(to.node(), call.request()));
-        } catch (MalformedReplyException malformed) {
+                    entry.length() == 0
+                            ? single.send(to.node(), call.request())
+                            : CompletableFuture.completedStage(
+                                    Fields.readReply(call.request(), entry, 0, entry.length()));
+        } catch (MalformedReplyException | IllegalArgumentException malformed) {
             reply = CompletableFuture.failedStage(malformed);
         }
         Stages.relay(reply, call.reply());

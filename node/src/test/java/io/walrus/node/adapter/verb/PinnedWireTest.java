@@ -92,7 +92,7 @@ class PinnedWireTest {
                                 });
                 RawClient wire = node.connect()) {
             NodeFixture.await(node.node().client().register("t"));
-            assertThat(wire.ask("HELLO")).contains("\"prefixes\":[\"FOR\"]");
+            assertThat(wire.ask("HELLO")).contains("\"prefixes\":[\"FOR\"");
             refused(wire, "FOR 0 0 ", "UNAUTHORIZED", "GET t");
 
             ok(wire, "AUTH " + reader.token());

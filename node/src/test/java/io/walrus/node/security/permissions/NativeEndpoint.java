@@ -23,6 +23,8 @@ final class NativeEndpoint implements Endpoint {
     private static final Pattern BYTES = Pattern.compile("<0x([0-9a-f ]+)>");
     private static final Pattern ENTRY = Pattern.compile("<entry (.*)>", Pattern.DOTALL);
 
+    private static final String UNKNOWN_FIELDS = "WITH later=1,wanted=? ";
+
     private final int port;
     private final Map<String, RawClient> clients = new HashMap<>();
 
@@ -42,7 +44,13 @@ final class NativeEndpoint implements Endpoint {
 
     @Override
     public String routeOf(String request) {
-        return request.split(" ", 2)[0];
+        return request.replace(UNKNOWN_FIELDS, "").split(" ", 2)[0];
+    }
+
+    /** Fields must neither grant a right nor change the outcome. */
+    @Override
+    public List<String> versionsOf(String request) {
+        return List.of(request, request.replaceFirst("^(FOR \\S+ \\S+ )?", "$0" + UNKNOWN_FIELDS));
     }
 
     @Override

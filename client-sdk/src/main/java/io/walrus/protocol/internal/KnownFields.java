@@ -1,0 +1,33 @@
+package io.walrus.protocol.internal;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Declares each field that this release reads or sends. A released name keeps its type and its
+ * meaning forever. The parser refuses a value of the wrong type, so a handler never sees one.
+ */
+public final class KnownFields {
+
+    private static final Map<String, Field<?>> BY_NAME = new TreeMap<>();
+
+    private KnownFields() {}
+
+    static <T> Field<T> declare(Field<T> field) {
+        if (BY_NAME.put(field.name(), field) != null) {
+            throw new IllegalStateException("the field " + field + " is declared twice");
+        }
+        return field;
+    }
+
+    public static Collection<Field<?>> all() {
+        return Collections.unmodifiableCollection(BY_NAME.values());
+    }
+
+    static Optional<Field<?>> named(String name) {
+        return Optional.ofNullable(BY_NAME.get(name));
+    }
+}
