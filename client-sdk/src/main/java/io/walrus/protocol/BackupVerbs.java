@@ -3,6 +3,10 @@ package io.walrus.protocol;
 import io.walrus.protocol.Verb.Access;
 import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
+import io.walrus.protocol.internal.Lane;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
+import io.walrus.protocol.internal.Routing.Scope;
 
 /** The rows of {@link Verb} for backups and restores. */
 final class BackupVerbs {
@@ -12,6 +16,7 @@ final class BackupVerbs {
                     BackupCommand.Catalog.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.CLUSTER, Order.QUERY, Lane.PARTITION),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "CATALOG <afterId>",
@@ -23,6 +28,7 @@ final class BackupVerbs {
                     BackupCommand.Snapshot.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.PARTITION),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "SNAPSHOT <topic>",
@@ -34,6 +40,7 @@ final class BackupVerbs {
                     BackupCommand.SnapshotExtended.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.PARTITION),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "SNAPX <topic>",
@@ -45,6 +52,7 @@ final class BackupVerbs {
                     BackupCommand.Pause.class,
                     Effect.REPEATABLE,
                     Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.DIRECT),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "PAUSE <topic> <millis>",
@@ -56,6 +64,7 @@ final class BackupVerbs {
                     BackupCommand.OwnedPause.class,
                     Effect.REPEATABLE,
                     Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.DIRECT),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "PAUSEX <topic> <millis> <owner>",
@@ -67,6 +76,7 @@ final class BackupVerbs {
                     BackupCommand.Dump.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.DIRECT),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.BATCH,
                     "DUMP <topic> <segment> <offset> <maxBytes>",
@@ -78,6 +88,7 @@ final class BackupVerbs {
                     BackupCommand.DumpCompacted.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.DIRECT),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.BATCH,
                     "DUMPX <topic> <segment> <offset> <maxBytes> <generation>",
@@ -90,6 +101,7 @@ final class BackupVerbs {
                     BackupCommand.Digest.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.DIRECT),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "DIGEST <topic> <segment> <generation> <offset> <count>",
@@ -107,6 +119,7 @@ final class BackupVerbs {
                     BackupCommand.Restore.class,
                     Effect.REPEATABLE,
                     Group.REPLICATE,
+                    new Routing(Scope.CLUSTER, Order.SERIAL, Lane.DIRECT),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.OK,
                     "RESTORE <payload>",
@@ -118,6 +131,7 @@ final class BackupVerbs {
                     BackupCommand.Load.class,
                     Effect.REPEATABLE,
                     Group.REPLICATE,
+                    new Routing(Scope.CLUSTER, Order.SERIAL, Lane.DIRECT),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "LOAD <topic> <topicId> <replicas> <segment> <total> <offset> <count> <entries>",
@@ -129,6 +143,7 @@ final class BackupVerbs {
                     BackupCommand.LoadCompacted.class,
                     Effect.REPEATABLE,
                     Group.REPLICATE,
+                    new Routing(Scope.CLUSTER, Order.SERIAL, Lane.DIRECT),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "LOADX <generation> <topic> <topicId> <replicas> <segment> <total> <offset> <count> <entries>",
@@ -144,6 +159,7 @@ final class BackupVerbs {
                     BackupCommand.LoadPacked.class,
                     Effect.REPEATABLE,
                     Group.REPLICATE,
+                    new Routing(Scope.CLUSTER, Order.SERIAL, Lane.DIRECT),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "LOADP <generation> <compresses> <topic> <topicId> <replicas> <segment> <total> <offset> <count> <entries>",

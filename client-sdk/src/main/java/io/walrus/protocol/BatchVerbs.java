@@ -4,6 +4,10 @@ import io.walrus.protocol.BatchCommand.Transactional;
 import io.walrus.protocol.Verb.Access;
 import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
+import io.walrus.protocol.internal.Lane;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
+import io.walrus.protocol.internal.Routing.Scope;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -15,6 +19,7 @@ final class BatchVerbs {
                     BatchCommand.Append.class,
                     Effect.ONCE,
                     Group.APPEND,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
                     Access.WRITE,
                     ReplyForm.PLACE,
                     "APPENDZ <topic> <segment> <producer> <sequence> <transactional> <batch>",
@@ -26,6 +31,7 @@ final class BatchVerbs {
                     BatchCommand.Read.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.READ, Lane.DIRECT),
                     Access.READ,
                     ReplyForm.BATCH,
                     "READZ <topic> <segment> <offset> <maxBytes> <maxEntries> <codecs> <relayed> <generation> <reach>",

@@ -3,6 +3,10 @@ package io.walrus.protocol;
 import io.walrus.protocol.Verb.Access;
 import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
+import io.walrus.protocol.internal.Lane;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
+import io.walrus.protocol.internal.Routing.Scope;
 
 /** The rows of {@link Verb} for finding the shared cursor and deleting a named one. */
 final class CursorVerbs {
@@ -12,6 +16,7 @@ final class CursorVerbs {
                     RecordCommand.SharedCursor.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.PARTITION),
                     Access.READ,
                     ReplyForm.PLACE,
                     "SHARED <topic>",
@@ -23,6 +28,7 @@ final class CursorVerbs {
                     RecordCommand.DeleteCursor.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
+                    new Routing(Scope.PARTITION, Order.METADATA, Lane.PARTITION),
                     Access.ADMIN,
                     ReplyForm.OK,
                     "CURSDEL <topic> <name>",
@@ -34,6 +40,7 @@ final class CursorVerbs {
                     RecordCommand.CursorCall.class,
                     Effect.REPEATABLE,
                     Group.WORK,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.CURSOR),
                     Access.NODES,
                     ReplyForm.PLACE_OR_EMPTY,
                     "CURSCALL <topic> <partition> <id> <name> <delegation> <offset> <action>",

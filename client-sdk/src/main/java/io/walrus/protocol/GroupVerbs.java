@@ -3,6 +3,10 @@ package io.walrus.protocol;
 import io.walrus.protocol.Verb.Access;
 import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
+import io.walrus.protocol.internal.Lane;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
+import io.walrus.protocol.internal.Routing.Scope;
 
 /** The rows of {@link Verb} for groups, whose workers share the entries of a topic. */
 final class GroupVerbs {
@@ -12,6 +16,7 @@ final class GroupVerbs {
                     GroupCommand.Set.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
+                    new Routing(Scope.PARTITION, Order.METADATA, Lane.GROUP),
                     Access.ADMIN,
                     ReplyForm.OK,
                     "GROUPSET <topic> <group> <segment> <offset> <maxDeliveries> <deadLetters>",
@@ -23,6 +28,7 @@ final class GroupVerbs {
                     GroupCommand.SetByKey.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
+                    new Routing(Scope.PARTITION, Order.METADATA, Lane.GROUP),
                     Access.ADMIN,
                     ReplyForm.OK,
                     "GROUPKEY <topic> <group> <segment> <offset> <maxDeliveries> <deadLetters>",
@@ -34,6 +40,7 @@ final class GroupVerbs {
                     GroupCommand.Delete.class,
                     Effect.ONCE,
                     Group.CHANGE,
+                    new Routing(Scope.PARTITION, Order.METADATA, Lane.GROUP),
                     Access.ADMIN,
                     ReplyForm.OK,
                     "GROUPDEL <topic> <group>",
@@ -45,6 +52,7 @@ final class GroupVerbs {
                     GroupCommand.State.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.GROUP),
                     Access.READ,
                     ReplyForm.JSON,
                     "GROUP <topic> <group>",
@@ -56,6 +64,7 @@ final class GroupVerbs {
                     GroupCommand.Names.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.PARTITION),
                     Access.READ,
                     ReplyForm.JSON,
                     "GROUPS <topic>",
@@ -67,6 +76,7 @@ final class GroupVerbs {
                     GroupCommand.Take.class,
                     Effect.ONCE,
                     Group.WORK,
+                    new Routing(Scope.PARTITION, Order.TAKE, Lane.GROUP),
                     Access.READ,
                     ReplyForm.ENTRIES,
                     "TAKE <topic> <group> <maxEntries> <maxBytes> <holdMillis> <waitMillis>",
@@ -78,6 +88,7 @@ final class GroupVerbs {
                     GroupCommand.TakeRecords.class,
                     Effect.ONCE,
                     Group.WORK,
+                    new Routing(Scope.PARTITION, Order.TAKE, Lane.GROUP),
                     Access.READ,
                     ReplyForm.ENTRIES,
                     "TAKER <topic> <group> <maxEntries> <maxBytes> <holdMillis> <waitMillis>",
@@ -89,6 +100,7 @@ final class GroupVerbs {
                     GroupCommand.TakeBatches.class,
                     Effect.ONCE,
                     Group.WORK,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.GROUP),
                     Access.NODES,
                     ReplyForm.ENTRIES,
                     "TAKEZ <topic> <group> <maxEntries> <maxBytes> <holdMillis> <codecs> <enough>",
@@ -116,6 +128,7 @@ final class GroupVerbs {
                     GroupCommand.TakeAny.class,
                     Effect.ONCE,
                     Group.WORK,
+                    new Routing(Scope.PARTITION, Order.TAKE_ANY, Lane.GROUP),
                     Access.READ,
                     ReplyForm.ENTRIES,
                     "TAKEANY <topic> <group> <maxEntries> <maxBytes> <holdMillis> <waitMillis> <first>",
@@ -130,6 +143,7 @@ final class GroupVerbs {
                     GroupCommand.Acknowledge.class,
                     Effect.REPEATABLE,
                     Group.WORK,
+                    new Routing(Scope.PARTITION, Order.HELD_ENTRIES, Lane.GROUP),
                     Access.READ,
                     ReplyForm.OK,
                     "ACK <topic> <group> <count> <receipts>",
@@ -141,6 +155,7 @@ final class GroupVerbs {
                     GroupCommand.GiveBack.class,
                     Effect.REPEATABLE,
                     Group.WORK,
+                    new Routing(Scope.PARTITION, Order.HELD_ENTRIES, Lane.GROUP),
                     Access.READ,
                     ReplyForm.OK_OR_LATE,
                     "GIVEBACK <topic> <group> <delayMillis> <count> <receipts>",
@@ -157,6 +172,7 @@ final class GroupVerbs {
                     GroupCommand.Excuse.class,
                     Effect.REPEATABLE,
                     Group.WORK,
+                    new Routing(Scope.PARTITION, Order.HELD_ENTRIES, Lane.GROUP),
                     Access.READ,
                     ReplyForm.OK_OR_LATE,
                     "EXCUSE <topic> <group> <delayMillis> <count> <receipts>",
@@ -173,6 +189,7 @@ final class GroupVerbs {
                     GroupCommand.Reject.class,
                     Effect.REPEATABLE,
                     Group.WORK,
+                    new Routing(Scope.PARTITION, Order.HELD_ENTRIES, Lane.GROUP),
                     Access.READ,
                     ReplyForm.OK_OR_LATE,
                     "REJECT <topic> <group> <count> <receipts>",
@@ -184,6 +201,7 @@ final class GroupVerbs {
                     GroupCommand.Extend.class,
                     Effect.REPEATABLE,
                     Group.WORK,
+                    new Routing(Scope.PARTITION, Order.HELD_ENTRIES, Lane.GROUP),
                     Access.READ,
                     ReplyForm.OK_OR_LATE,
                     "EXTEND <topic> <group> <holdMillis> <count> <receipts>",
@@ -200,6 +218,7 @@ final class GroupVerbs {
                     GroupCommand.Redrive.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
+                    new Routing(Scope.PARTITION, Order.METADATA, Lane.GROUP),
                     Access.ADMIN,
                     ReplyForm.JSON,
                     "REDRIVE <topic> <group>",
@@ -211,6 +230,7 @@ final class GroupVerbs {
                     GroupCommand.Move.class,
                     Effect.ONCE,
                     Group.CHANGE,
+                    new Routing(Scope.PARTITION, Order.METADATA, Lane.GROUP),
                     Access.ADMIN,
                     ReplyForm.OK,
                     "GROUPMOV <topic> <group> <segment> <offset>",

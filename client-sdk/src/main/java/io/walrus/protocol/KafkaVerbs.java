@@ -3,6 +3,10 @@ package io.walrus.protocol;
 import io.walrus.protocol.Verb.Access;
 import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
+import io.walrus.protocol.internal.Lane;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
+import io.walrus.protocol.internal.Routing.Scope;
 
 /** The rows of {@link Verb} for Kafka's consumer groups. */
 final class KafkaVerbs {
@@ -12,6 +16,7 @@ final class KafkaVerbs {
                     RecordCommand.Commits.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.PARTITION),
                     Access.READ,
                     ReplyForm.JSON,
                     "COMMITS <topic>",
@@ -23,6 +28,7 @@ final class KafkaVerbs {
                     RecordCommand.KafkaGroups.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.PARTITION),
                     Access.NODES,
                     ReplyForm.JSON,
                     "KGROUPS <topic>",
@@ -34,6 +40,7 @@ final class KafkaVerbs {
                     KafkaCommand.KafkaReaders.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.TOPIC, Order.QUERY, Lane.PARTITION),
                     Access.READ,
                     ReplyForm.JSON,
                     "KREADERS <topic>",
@@ -45,6 +52,7 @@ final class KafkaVerbs {
                     KafkaCommand.KafkaGroup.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.PARTITION),
                     Access.NODES,
                     ReplyForm.JSON,
                     "KGROUP <topic> <payload>",
@@ -56,6 +64,7 @@ final class KafkaVerbs {
                     KafkaCommand.KafkaConfigs.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
+                    new Routing(Scope.PARTITION, Order.METADATA, Lane.PARTITION),
                     Access.NODES,
                     ReplyForm.JSON,
                     "KCONFIG <topic> <count> <entries>",
@@ -67,6 +76,7 @@ final class KafkaVerbs {
                     KafkaCommand.KafkaOffsets.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
+                    new Routing(Scope.PARTITION, Order.METADATA, Lane.PARTITION),
                     Access.ADMIN,
                     ReplyForm.OK,
                     "KOFFSETS <topic> <payload>",
@@ -78,6 +88,7 @@ final class KafkaVerbs {
                     KafkaCommand.KafkaStore.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
+                    new Routing(Scope.PARTITION, Order.METADATA, Lane.PARTITION),
                     Access.NODES,
                     ReplyForm.OK,
                     "KSTORE <topic> <name> <payload>",

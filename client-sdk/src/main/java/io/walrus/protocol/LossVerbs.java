@@ -3,6 +3,10 @@ package io.walrus.protocol;
 import io.walrus.protocol.Verb.Access;
 import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
+import io.walrus.protocol.internal.Lane;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
+import io.walrus.protocol.internal.Routing.Scope;
 
 /** The rows of {@link Verb} for the requests of {@link LossCommand} and {@link SetAsideRequest}. */
 final class LossVerbs {
@@ -11,6 +15,7 @@ final class LossVerbs {
                     LossCommand.Missing.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.CLUSTER, Order.QUERY, Lane.PARTITION),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "MISSING <topics>",
@@ -22,6 +27,7 @@ final class LossVerbs {
                     LossCommand.GiveUp.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
+                    new Routing(Scope.CLUSTER, Order.METADATA, Lane.PARTITION),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "GIVEUP <topics> <segmentsMax>",
@@ -33,6 +39,7 @@ final class LossVerbs {
                     SetAsideRequest.ListSetAside.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.NODE, Order.QUERY, Lane.PARTITION),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "ASIDE <topics> <skipped>",
@@ -45,6 +52,7 @@ final class LossVerbs {
                     SetAsideRequest.ReadSetAside.class,
                     Effect.NONE,
                     Group.CHANGE,
+                    new Routing(Scope.NODE, Order.SERIAL, Lane.PARTITION),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.BATCH,
                     "ASIDEGET <topic> <segment> <generation> <offset>",
@@ -62,6 +70,7 @@ final class LossVerbs {
                     SetAsideRequest.DeleteSetAside.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
+                    new Routing(Scope.NODE, Order.METADATA, Lane.PARTITION),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.OK,
                     "ASIDEDEL <topic> <segment> <generation>",

@@ -3,6 +3,10 @@ package io.walrus.protocol;
 import io.walrus.protocol.Verb.Access;
 import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
+import io.walrus.protocol.internal.Lane;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
+import io.walrus.protocol.internal.Routing.Scope;
 
 /** The rows of {@link Verb} for topic offsets. */
 final class OffsetVerbs {
@@ -12,6 +16,7 @@ final class OffsetVerbs {
                     RecordCommand.Locate.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.DIRECT),
                     Access.READ,
                     ReplyForm.PLACE,
                     "LOCATE <topic> <topicOffset>",
@@ -23,6 +28,7 @@ final class OffsetVerbs {
                     RecordCommand.OffsetOf.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.PARTITION),
                     Access.ANY_ON_TOPIC,
                     ReplyForm.JSON,
                     "OFFSETOF <topic> <segment> <offset>",
@@ -34,6 +40,7 @@ final class OffsetVerbs {
                     RecordCommand.Offsets.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.DIRECT),
                     Access.ANY_ON_TOPIC,
                     ReplyForm.JSON,
                     "OFFSETS <topic>",
@@ -45,6 +52,7 @@ final class OffsetVerbs {
                     RecordCommand.Settle.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.PARTITION),
                     Access.ANY_ON_TOPIC,
                     ReplyForm.JSON,
                     "SETTLE <topic> <partitions>",
@@ -56,6 +64,7 @@ final class OffsetVerbs {
                     RecordCommand.Leader.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.PARTITION),
                     Access.ANY_ON_TOPIC,
                     ReplyForm.JSON,
                     "LEADER <topic>",
@@ -67,6 +76,7 @@ final class OffsetVerbs {
                     RecordCommand.Trim.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
+                    new Routing(Scope.PARTITION, Order.METADATA, Lane.PARTITION),
                     Access.ADMIN,
                     ReplyForm.OK,
                     "TRIM <topic> <topicOffset>",
@@ -78,6 +88,7 @@ final class OffsetVerbs {
                     RecordCommand.Count.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.PARTITION),
                     Access.ANY_ON_TOPIC,
                     ReplyForm.JSON,
                     "COUNT <topic> <fromOffset> <toOffset>",

@@ -1,5 +1,10 @@
 package io.walrus.protocol;
 
+import io.walrus.protocol.internal.Lane;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
+import io.walrus.protocol.internal.Routing.Scope;
+
 /** The rows of {@link Verb} for users, ACLs and quotas. Their rights depend on their JSON. */
 final class PolicyVerbs {
     static final VerbRow<Command.ListPolicy> POLICY =
@@ -7,6 +12,7 @@ final class PolicyVerbs {
                     Command.ListPolicy.class,
                     Verb.Effect.NONE,
                     Verb.Group.CHANGE,
+                    new Routing(Scope.CLUSTER, Order.SERIAL, Lane.PARTITION),
                     Verb.Access.TOKEN,
                     ReplyForm.JSON,
                     "POLICY <json>",
@@ -18,6 +24,7 @@ final class PolicyVerbs {
                     Command.SetPolicy.class,
                     Verb.Effect.REPEATABLE,
                     Verb.Group.CHANGE,
+                    new Routing(Scope.CLUSTER, Order.METADATA, Lane.PARTITION),
                     Verb.Access.TOKEN,
                     ReplyForm.JSON,
                     "POLSET <json>",
@@ -29,6 +36,7 @@ final class PolicyVerbs {
                     Command.CheckPolicy.class,
                     Verb.Effect.NONE,
                     Verb.Group.CHANGE,
+                    new Routing(Scope.CLUSTER, Order.SERIAL, Lane.PARTITION),
                     Verb.Access.TOKEN,
                     ReplyForm.JSON,
                     "POLCHECK <json>",

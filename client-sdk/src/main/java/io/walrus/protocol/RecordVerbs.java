@@ -3,6 +3,10 @@ package io.walrus.protocol;
 import io.walrus.protocol.Verb.Access;
 import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
+import io.walrus.protocol.internal.Lane;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
+import io.walrus.protocol.internal.Routing.Scope;
 
 /** The rows of {@link Verb} for records and their partitions. */
 final class RecordVerbs {
@@ -12,6 +16,7 @@ final class RecordVerbs {
                     RecordCommand.Append.class,
                     Effect.ONCE,
                     Group.APPEND,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
                     Access.WRITE,
                     ReplyForm.PLACE,
                     "APPENDR <topic> <segment> <producer> <sequence> <count> <records>",
@@ -33,6 +38,7 @@ final class RecordVerbs {
                     RecordCommand.AppendIf.class,
                     Effect.ONCE,
                     Group.APPEND,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
                     Access.WRITE,
                     ReplyForm.PLACE,
                     "APPENDIF <topic> <segment> <producer> <sequence> <expectedOffset> <count> <records>",
@@ -56,6 +62,7 @@ final class RecordVerbs {
                     RecordCommand.AppendIfUnchanged.class,
                     Effect.ONCE,
                     Group.APPEND,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
                     Access.WRITE,
                     ReplyForm.PLACE,
                     "APPENDK <topic> <segment> <producer> <sequence> <partitions> <sinceOffset> <count> <records>",
@@ -81,6 +88,7 @@ final class RecordVerbs {
                     RecordCommand.Read.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.READ, Lane.DIRECT),
                     Access.READ,
                     ReplyForm.BATCH,
                     "READR <topic> <segment> <offset> <maxBytes>",
@@ -97,6 +105,7 @@ final class RecordVerbs {
                     PlacedRead.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.READ, Lane.DIRECT),
                     Access.READ,
                     ReplyForm.BATCH,
                     "READX <topic> <segment> <offset> <maxBytes>",
@@ -111,6 +120,7 @@ final class RecordVerbs {
                     RecordCommand.ReadKey.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.READ, Lane.DIRECT),
                     Access.READ,
                     ReplyForm.BATCH,
                     "READKEY <topic> <fromOffset> <maxBytes> <key>",
@@ -122,6 +132,7 @@ final class RecordVerbs {
                     RecordCommand.History.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.READ, Lane.DIRECT),
                     Access.READ,
                     ReplyForm.BATCH,
                     "HISTORY <topic> <fromOffset> <maxBytes> <key>",
@@ -133,6 +144,7 @@ final class RecordVerbs {
                     RecordCommand.Get.class,
                     Effect.ONCE,
                     Group.SHARED_CURSOR,
+                    new Routing(Scope.PARTITION, Order.GET, Lane.PARTITION),
                     Access.READ,
                     ReplyForm.BATCH,
                     "GETR <topic> <maxEntries> <maxBytes>",
@@ -144,6 +156,7 @@ final class RecordVerbs {
                     RecordCommand.Partitions.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
+                    new Routing(Scope.TOPIC, Order.METADATA, Lane.PARTITION),
                     Access.ADMIN,
                     ReplyForm.OK,
                     "PARTS <topic> <partitions>",
@@ -155,6 +168,7 @@ final class RecordVerbs {
                     RecordCommand.Create.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
+                    new Routing(Scope.TOPIC, Order.METADATA, Lane.PARTITION),
                     Access.ADMIN,
                     ReplyForm.JSON,
                     "CREATE <topic> <partitions> <replicas> <retention> <settings>",
@@ -166,6 +180,7 @@ final class RecordVerbs {
                     RecordCommand.WaitAny.class,
                     Effect.NONE,
                     Group.CHANGE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
                     Access.READ,
                     ReplyForm.JSON,
                     "WAITANY <topic> <timeoutMillis> <count> <entries>",

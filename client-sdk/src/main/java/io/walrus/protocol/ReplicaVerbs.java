@@ -3,6 +3,10 @@ package io.walrus.protocol;
 import io.walrus.protocol.Verb.Access;
 import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
+import io.walrus.protocol.internal.Lane;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
+import io.walrus.protocol.internal.Routing.Scope;
 
 /** The rows of {@link Verb} for what a segment's leader and its replicas ask each other. */
 final class ReplicaVerbs {
@@ -12,6 +16,7 @@ final class ReplicaVerbs {
                     Command.Store.class,
                     Effect.REPEATABLE,
                     Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
                     Access.NODES,
                     ReplyForm.PLACE,
                     "STORE <topic> <segment> <epoch> <offset> <count> <entries>",
@@ -33,6 +38,7 @@ final class ReplicaVerbs {
                     Command.StoreCursor.class,
                     Effect.REPEATABLE,
                     Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
                     Access.NODES,
                     ReplyForm.OK,
                     "STORECUR <topic> <segment> <epoch> <cursorSegment> <cursorOffset>",
@@ -54,6 +60,7 @@ final class ReplicaVerbs {
                     Command.Fence.class,
                     Effect.REPEATABLE,
                     Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
                     Access.NODES,
                     ReplyForm.JSON,
                     "FENCE <topic> <segment> <epoch>",
@@ -65,6 +72,7 @@ final class ReplicaVerbs {
                     Command.Copy.class,
                     Effect.REPEATABLE,
                     Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
                     Access.NODES,
                     ReplyForm.OK,
                     "COPY <topic> <segment> <count> <node>",
@@ -77,6 +85,7 @@ final class ReplicaVerbs {
                     Command.Raw.class,
                     Effect.NONE,
                     Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
                     Access.NODES,
                     ReplyForm.BATCH,
                     "RAW <topic> <segment> <offset> <maxBytes>",
@@ -89,6 +98,7 @@ final class ReplicaVerbs {
                     GenerationCommand.Copy.class,
                     Effect.REPEATABLE,
                     Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
                     Access.NODES,
                     ReplyForm.OK,
                     "COPYGEN <topic> <segment> <generation> <count> <node>",
@@ -110,6 +120,7 @@ final class ReplicaVerbs {
                     GenerationCommand.Blocks.class,
                     Effect.NONE,
                     Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
                     Access.NODES,
                     ReplyForm.BATCH,
                     "BLOCKS <topic> <segment> <generation> <block> <codec>",
@@ -131,6 +142,7 @@ final class ReplicaVerbs {
                     GenerationCommand.Read.class,
                     Effect.NONE,
                     Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.DIRECT),
                     Access.NODES,
                     ReplyForm.BATCH,
                     "READGEN <topic> <segment> <generation> <offset> <maxBytes> <reach>",
@@ -154,6 +166,7 @@ final class ReplicaVerbs {
                     Command.Sizes.class,
                     Effect.NONE,
                     Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.DIRECT),
                     Access.NODES,
                     ReplyForm.JSON,
                     "SIZES <topic>",
@@ -165,6 +178,7 @@ final class ReplicaVerbs {
                     Command.Bulk.class,
                     Effect.REPEATABLE,
                     Group.REPLICATE,
+                    new Routing(Scope.CLUSTER, Order.SERIAL, Lane.PARTITION),
                     Access.NODES,
                     ReplyForm.ENTRIES,
                     "BULK <count> <entries>",
@@ -176,6 +190,7 @@ final class ReplicaVerbs {
                     WatchCommand.class,
                     Effect.REPEATABLE,
                     Group.READ_ONLY,
+                    new Routing(Scope.CLUSTER, Order.QUERY, Lane.DIRECT),
                     Access.NODES,
                     ReplyForm.OK,
                     "WATCH <node> <count> <entries>",
@@ -187,6 +202,7 @@ final class ReplicaVerbs {
                     RecordCommand.Producers.class,
                     Effect.NONE,
                     Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.DIRECT),
                     Access.NODES,
                     ReplyForm.PAYLOAD,
                     "PRODS <topic> <segment>",

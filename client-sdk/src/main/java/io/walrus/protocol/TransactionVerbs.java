@@ -3,6 +3,10 @@ package io.walrus.protocol;
 import io.walrus.protocol.Verb.Access;
 import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
+import io.walrus.protocol.internal.Lane;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
+import io.walrus.protocol.internal.Routing.Scope;
 
 /** The rows of {@link Verb} for the requests of {@link TransactionCommand}. */
 final class TransactionVerbs {
@@ -12,6 +16,7 @@ final class TransactionVerbs {
                     TransactionCommand.Init.class,
                     Effect.REPEATABLE,
                     Group.WORK,
+                    new Routing(Scope.CLUSTER, Order.TRANSACTION, Lane.PARTITION),
                     Access.TOKEN,
                     ReplyForm.JSON,
                     "TXINIT <id> <timeoutMillis> [<instance>]",
@@ -27,6 +32,7 @@ final class TransactionVerbs {
                     TransactionCommand.AppendRecords.class,
                     Effect.REPEATABLE,
                     Group.APPEND,
+                    new Routing(Scope.PARTITION, Order.TRANSACTION, Lane.ENLISTING),
                     Access.WRITE,
                     ReplyForm.PLACE,
                     "TXAPPEND <topic> <segment> <id> <producer> <epoch> <mode> <sequence> <count> <records>",
@@ -50,6 +56,7 @@ final class TransactionVerbs {
                     TransactionCommand.CommitCursor.class,
                     Effect.REPEATABLE,
                     Group.WORK,
+                    new Routing(Scope.PARTITION, Order.TRANSACTION, Lane.PARTITION),
                     Access.READ,
                     ReplyForm.OK,
                     "TXCURSOR <topic> <name> <segment> <offset> <id> <producer> <epoch>",
@@ -72,6 +79,7 @@ final class TransactionVerbs {
                     GroupCommand.AcknowledgeInTransaction.class,
                     Effect.REPEATABLE,
                     Group.WORK,
+                    new Routing(Scope.PARTITION, Order.TRANSACTION, Lane.ENLISTING),
                     Access.READ,
                     ReplyForm.OK,
                     "TXACK <topic> <group> <id> <producer> <epoch> <count> <receipts>",
@@ -88,6 +96,7 @@ final class TransactionVerbs {
                     TransactionCommand.End.class,
                     Effect.REPEATABLE,
                     Group.WORK,
+                    new Routing(Scope.CLUSTER, Order.TRANSACTION, Lane.PARTITION),
                     Access.TOKEN,
                     ReplyForm.JSON,
                     "TXEND <id> <producer> <epoch> <outcome>",
@@ -101,6 +110,7 @@ final class TransactionVerbs {
                     TransactionCommand.Status.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.TRANSACTION_QUERY, Lane.PARTITION),
                     Access.READ,
                     ReplyForm.JSON,
                     "TXSTATE <topic>",
@@ -112,6 +122,7 @@ final class TransactionVerbs {
                     TransactionCommand.Check.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.CHECKING),
                     Access.READ,
                     ReplyForm.JSON,
                     "TXCHECK <topic>",
@@ -123,6 +134,7 @@ final class TransactionVerbs {
                     TransactionCommand.ReadPast.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.READ, Lane.DIRECT),
                     Access.READ,
                     ReplyForm.BATCH,
                     "TXREAD <topic> <segment> <offset> <maxBytes> <count> <entries>",
@@ -142,6 +154,7 @@ final class TransactionVerbs {
                     TransactionCommand.ListAll.class,
                     Effect.NONE,
                     Group.CHANGE,
+                    new Routing(Scope.CLUSTER, Order.SERIAL, Lane.PARTITION),
                     Access.TOKEN,
                     ReplyForm.JSON,
                     "TXLIST",
@@ -153,6 +166,7 @@ final class TransactionVerbs {
                     TransactionCommand.Show.class,
                     Effect.NONE,
                     Group.CHANGE,
+                    new Routing(Scope.CLUSTER, Order.SERIAL, Lane.PARTITION),
                     Access.TOKEN,
                     ReplyForm.JSON,
                     "TXSHOW <by> <id>",
@@ -168,6 +182,7 @@ final class TransactionVerbs {
                     TransactionCommand.Abort.class,
                     Effect.REPEATABLE,
                     Group.CHANGE,
+                    new Routing(Scope.CLUSTER, Order.SERIAL, Lane.PARTITION),
                     Access.ADMIN_ON_ALL,
                     ReplyForm.JSON,
                     "TXABORT <transaction>",
@@ -179,6 +194,7 @@ final class TransactionVerbs {
                     TransactionCommand.Call.class,
                     Effect.REPEATABLE,
                     Group.WORK,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.TRANSACTION),
                     Access.NODES,
                     ReplyForm.JSON,
                     "TXCALL <topic> <count> <entries>",
@@ -190,6 +206,7 @@ final class TransactionVerbs {
                     TransactionCommand.Mark.class,
                     Effect.REPEATABLE,
                     Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.MARKER),
                     Access.NODES,
                     ReplyForm.OK,
                     "TXMARK <topic> <transaction> <outcome>",
@@ -203,6 +220,7 @@ final class TransactionVerbs {
                     TransactionCommand.Unfinished.class,
                     Effect.NONE,
                     Group.READ_ONLY,
+                    new Routing(Scope.PARTITION, Order.QUERY, Lane.DIRECT),
                     Access.NODES,
                     ReplyForm.JSON,
                     "TXOPEN <topic> <segment>",

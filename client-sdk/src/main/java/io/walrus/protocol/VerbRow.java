@@ -1,5 +1,6 @@
 package io.walrus.protocol;
 
+import io.walrus.protocol.internal.Routing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -17,6 +18,7 @@ record VerbRow<C extends Command>(
         Class<? extends Command> kind,
         Verb.Effect effect,
         Verb.Group group,
+        Routing routing,
         Verb.Access access,
         ReplyForm reply,
         String usage,

@@ -17,8 +17,8 @@ import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Routing;
 import java.util.Deque;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -66,33 +66,9 @@ final class ConnectionRouter
         }
     }
 
-    /**
-     * These concern the node that gets them, so they never go to one that the client has chosen.
-     */
-    private static final Set<Verb> ABOUT_ONE_NODE =
-            EnumSet.of(
-                    Verb.HELLO,
-                    Verb.METRICS,
-                    Verb.HEALTH,
-                    Verb.DRAIN,
-                    Verb.UNDRAIN,
-                    Verb.LEAVE,
-                    Verb.SCRUB,
-                    Verb.ASIDE,
-                    Verb.ASIDEGET,
-                    Verb.ASIDEDEL);
-
-    /** The requests of workers and transactions, whose deadlines keep running on the node. */
     private static final Set<Verb> URGENT =
-            Stream.concat(
-                            RequestOrder.OF_HELD_ENTRIES.stream(),
-                            Stream.of(
-                                    Verb.TXINIT,
-                                    Verb.TXAPPEND,
-                                    Verb.TXCURSOR,
-                                    Verb.TXACK,
-                                    Verb.TXEND,
-                                    Verb.TXSTATE))
+            Stream.of(Verb.values())
+                    .filter(verb -> Routing.of(verb).order().isUrgent())
                     .collect(Collectors.toUnmodifiableSet());
 
     private static final String LOOKUPS = "lookups";
@@ -117,7 +93,7 @@ final class ConnectionRouter
     /** Only a client's home connection has one, and only if its options allow that. */
     private @Nullable LeaderRouter leaders;
 
-    /** Carries {@link #ABOUT_ONE_NODE} while the main connection is at a spare address. */
+    /** Carries the requests about one node while the main connection is at a spare address. */
     private @Nullable ConnectionRouter configured;
 
     /** Creates a client's home connection, which stops the other clock together with its own. */
@@ -320,7 +296,7 @@ final class ConnectionRouter
 
     @Override
     public boolean tryBypass(PendingRequest request) {
-        if (request.isCall && ABOUT_ONE_NODE.contains(request.command.verb()) && main.isAtSpare()) {
+        if (request.isCall && isAboutOneNode(request.command.verb()) && main.isAtSpare()) {
             if (configured == null) {
                 configured = confinedTo(new WalrusClientOptions(options), Role.CONFIGURED);
             }
@@ -328,6 +304,10 @@ final class ConnectionRouter
             return true;
         }
         return probe.isThrottled() && sendIfUrgent(request);
+    }
+
+    private static boolean isAboutOneNode(Verb verb) {
+        return Routing.of(verb).scope() == Routing.Scope.NODE;
     }
 
     /**

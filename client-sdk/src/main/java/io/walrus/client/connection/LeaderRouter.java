@@ -12,8 +12,9 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
-import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -93,14 +94,13 @@ final class LeaderRouter {
     }
 
     private ConnectionRouter connectionFor(Command command) {
-        boolean waitsInOnePartition =
-                switch (command.verb()) {
-                    case WAIT, TAKE, TAKER -> true;
-                    default -> false;
-                };
-        return waitsInOnePartition || Category.of(command).goesToLeader()
-                ? connectionFor(RequestOrder.partitionOf(command))
-                : home;
+        return goesToLeaderApart(command) ? connectionFor(RequestOrder.partitionOf(command)) : home;
+    }
+
+    /** A long poll in one partition goes there too, once it needs no order among other calls. */
+    private static boolean goesToLeaderApart(Command command) {
+        Order order = Routing.of(command.verb()).order();
+        return order == Order.WAIT || order == Order.TAKE || Category.of(command).goesToLeader();
     }
 
     /** Sends a request in the order of the calls. */
@@ -167,14 +167,8 @@ final class LeaderRouter {
         }
     }
 
-    /** A node looks up a topic that it does not know, so REGISTER needs no care. */
     private static boolean changesMetadata(Command command) {
-        Verb verb = command.verb();
-        return (verb.group() == Verb.Group.CHANGE || verb.group() == Verb.Group.CREATE)
-                && verb.effect() != Verb.Effect.NONE
-                && verb != Verb.REGISTER
-                && Category.of(command) == Category.OTHER
-                && !(command.unpinned() instanceof TransactionCommand);
+        return Routing.of(command.verb()).order() == Order.METADATA;
     }
 
     /** Runs an exchange that has no order among the other requests. */

@@ -7,8 +7,9 @@ import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
 import java.util.Deque;
 
 /**
@@ -61,33 +62,27 @@ final class PendingRequest {
 
     /** Returns whether it is a take, or concerns taken entries outside a transaction. */
     boolean isWork() {
-        return switch (command.verb()) {
-            case TAKE, TAKER, TAKEANY -> true;
-            default -> RequestOrder.OF_HELD_ENTRIES.contains(command.verb());
-        };
+        return order().isTake() || order() == Order.HELD_ENTRIES;
     }
 
     /**
      * A take that times out on its way would hide its entries until their hold ends, or lose them.
      */
     boolean isTooLateToTake(long millisLeft) {
-        return switch (command.verb()) {
-            case TAKE, TAKER, TAKEANY, GET, GETB, GETM, GETR -> millisLeft < patienceMillis / 10;
-            default -> false;
-        };
+        return millisLeft < patienceMillis / 10 && order().removesEntries();
     }
 
     /** Returns whether a reader or a transaction can find out its outcome at another node. */
     boolean isResolvable() {
-        return command.verb() == Verb.COMMIT
-                || command.verb() == Verb.SEEK
-                || command.unpinned() instanceof TransactionCommand.WithId;
+        return order() == Order.COMMIT || order() == Order.TRANSACTION;
+    }
+
+    private Order order() {
+        return Routing.of(command.verb()).order();
     }
 
     boolean isUnnumberedChange() {
-        return command.verb().effect() != Verb.Effect.NONE
-                && command.verb() != Verb.AUTH
-                && !isNumbered();
+        return command.verb().effect() != Verb.Effect.NONE && !isNumbered();
     }
 
     boolean isNumbered() {

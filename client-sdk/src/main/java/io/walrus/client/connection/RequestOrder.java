@@ -3,7 +3,7 @@ package io.walrus.client.connection;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Verb;
-import java.util.EnumSet;
+import io.walrus.protocol.internal.Routing;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -20,10 +20,6 @@ import java.util.stream.Stream;
  */
 final class RequestOrder<C> {
 
-    /** These concern entries that a worker holds, outside a transaction. */
-    static final Set<Verb> OF_HELD_ENTRIES =
-            EnumSet.of(Verb.ACK, Verb.GIVEBACK, Verb.EXCUSE, Verb.REJECT, Verb.EXTEND);
-
     enum Category {
         READ,
         WORK,
@@ -36,15 +32,13 @@ final class RequestOrder<C> {
             if (command.waitMillis() > 0) {
                 return OTHER;
             }
-            if (OF_HELD_ENTRIES.contains(command.verb())) {
-                return WORK;
-            }
-            return switch (command.verb()) {
-                case FETCH, READ, READT, READR, READX, READZ, READKEY, HISTORY, TXREAD -> READ;
-                case TAKE, TAKER -> WORK;
-                case GET, GETB, GETM, GETR, PEEK -> SHARED_CURSOR;
-                case COMMIT, SEEK -> COMMIT;
-                default -> command.verb().group() == Verb.Group.READ_ONLY ? QUERY : OTHER;
+            return switch (Routing.of(command.verb()).order()) {
+                case READ -> READ;
+                case TAKE, HELD_ENTRIES -> WORK;
+                case GET, PEEK -> SHARED_CURSOR;
+                case COMMIT -> COMMIT;
+                case QUERY, TRANSACTION_QUERY -> QUERY;
+                case WAIT, TAKE_ANY, TRANSACTION, METADATA, SERIAL -> OTHER;
             };
         }
 

@@ -15,6 +15,7 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.Lane;
 import io.walrus.text.JsonText;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

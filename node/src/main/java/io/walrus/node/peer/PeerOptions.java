@@ -2,6 +2,7 @@ package io.walrus.node.peer;
 
 import io.vertx.core.net.ClientSSLOptions;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.internal.Lane;
 import java.util.function.Supplier;
 
 /**

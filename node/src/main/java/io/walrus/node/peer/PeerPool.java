@@ -12,6 +12,7 @@ import io.walrus.client.WalrusClientOptions;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.raft.transport.SelfClosed;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.internal.Lane;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

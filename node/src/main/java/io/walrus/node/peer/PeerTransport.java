@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.Lane;
 import java.util.Set;
 import java.util.function.Function;
 

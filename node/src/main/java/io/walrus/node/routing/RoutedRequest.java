@@ -9,6 +9,8 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Routing;
 import java.util.function.Consumer;
 
 /**
@@ -129,14 +131,12 @@ public record RoutedRequest(
      * carried out, since the client wanted their effect.
      */
     public boolean isAbandoned() {
-        Verb verb = command.verb();
-        boolean takesEntries =
-                verb == Verb.TAKE
-                        || verb == Verb.TAKER
-                        || verb == Verb.TAKEZ
-                        || verb.group() == Verb.Group.SHARED_CURSOR
-                                && verb.effect() == Verb.Effect.ONCE;
-        return (takesEntries || verb == Verb.WAIT) && !requester.isConnected();
+        Order order = Routing.of(command.verb()).order();
+        return (order == Order.TAKE
+                        || order == Order.GET
+                        || order == Order.WAIT
+                        || command.verb() == Verb.TAKEZ)
+                && !requester.isConnected();
     }
 
     /**

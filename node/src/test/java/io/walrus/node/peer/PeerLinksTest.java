@@ -25,6 +25,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.ReplyWriter;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.RequestParser;
+import io.walrus.protocol.internal.Lane;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -14,6 +14,7 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Routing;
 import java.util.List;
 import java.util.Optional;
 
@@ -99,12 +100,10 @@ final class DeliveryRights {
 
     /** A change that has started is completed, and its sender has to learn the outcome. */
     private static boolean isRead(Verb verb) {
-        return verb.effect() == Verb.Effect.NONE
-                || verb.group() == Verb.Group.SHARED_CURSOR
-                || isTake(verb);
+        return verb.effect() == Verb.Effect.NONE || Routing.of(verb).order().removesEntries();
     }
 
     private static boolean isTake(Verb verb) {
-        return verb == Verb.TAKE || verb == Verb.TAKER || verb == Verb.TAKEANY;
+        return Routing.of(verb).order().isTake();
     }
 }

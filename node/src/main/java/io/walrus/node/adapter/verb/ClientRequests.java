@@ -18,9 +18,7 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PreviewCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
-import io.walrus.protocol.Verb;
-import java.util.EnumSet;
-import java.util.Set;
+import io.walrus.protocol.internal.Routing;
 import java.util.function.Consumer;
 
 /**
@@ -32,18 +30,6 @@ import java.util.function.Consumer;
  * Any thread may call; nothing blocks.
  */
 public final class ClientRequests {
-
-    /** These apply to all partitions, so they cannot address a single one. */
-    private static final Set<Verb> TOPIC_WIDE =
-            EnumSet.of(
-                    Verb.DELETE,
-                    Verb.KEEP,
-                    Verb.REPLICAS,
-                    Verb.READS,
-                    Verb.PARTS,
-                    Verb.CREATE,
-                    Verb.KREADERS,
-                    Verb.CONFIG);
 
     private final Router router;
 
@@ -91,7 +77,7 @@ public final class ClientRequests {
     }
 
     private static boolean isTopicWide(Command.OnTopic sent) {
-        return TOPIC_WIDE.contains(sent.verb())
+        return Routing.of(sent.verb()).scope() == Routing.Scope.TOPIC
                 || (sent.unpinned() instanceof PreviewCommand preview && preview.isTopicWide());
     }
 

@@ -1,7 +1,6 @@
-package io.walrus.node.peer;
+package io.walrus.protocol.internal;
 
 import io.walrus.protocol.Command;
-import io.walrus.protocol.GroupCommand;
 
 /**
  * Separates the requests between two nodes by what their answers depend on. Each lane has its own
@@ -50,35 +49,14 @@ public enum Lane {
     /** A probe measures the link, so it must wait behind no other request. */
     PROBE;
 
-    /** Returns the lane of a request, unless it is for a restarted or an inherited group. */
+    /**
+     * Returns the lane of a request, unless it is for a restarted or an inherited group. That is
+     * the lane in its verb's row, except that a WAIT at the shared cursor may have to read at other
+     * nodes.
+     */
     public static Lane of(Command request) {
-        Command command = request.unpinned();
-        return switch (command.verb()) {
-            case FETCH, READ, READT, READR, READX, FIND, PLACEIN, TIMEIN, DUMP, DIGEST -> DIRECT;
-            case SCRUB, OFFSETS, LOCATE, CURSORS, PRODS, SIZES, WATCH, METRICS, RESTORE, LOAD ->
-                    DIRECT;
-            case READGEN,
-                    DUMPX,
-                    LOADX,
-                    LOADP,
-                    PAUSE,
-                    PAUSEX,
-                    TXOPEN,
-                    TXREAD,
-                    READZ,
-                    READKEY,
-                    HISTORY ->
-                    DIRECT;
-            case HELLO -> PROBE;
-            case HASOBJ -> OBJECT_STORE;
-            case CURSCALL -> CURSOR;
-            case TXMARK -> MARKER;
-            case TXCHECK -> CHECKING;
-            case TXCALL -> TRANSACTION;
-            case TXACK, TXAPPEND -> ENLISTING;
-            case WAIT -> ((Command.Wait) command).isAtSharedCursor() ? PARTITION : DIRECT;
-            case EXCESS -> RETENTION;
-            default -> command instanceof GroupCommand ? GROUP : PARTITION;
-        };
+        return request.unpinned() instanceof Command.Wait wait && wait.isAtSharedCursor()
+                ? PARTITION
+                : Routing.of(request.verb()).lane();
     }
 }
