@@ -15,13 +15,15 @@ CONSTANTS
   Quorum,
   MaxEntries,
   MaxTerms,
+  MaxForgetful,            \* how many stores may forget their place
   \* ---- the rules
   CursorOnQuorumFirst,     \* the leader's own disk is not enough to hand an entry out
   FencedTakesNoCursor,     \* a store that has answered a recovery takes no place of that term
   FurthestPlaceCounts,     \* of the answers, the recovery takes the furthest place
   PlaceCountsInItsTerm,    \* whoever leads later does not begin at a place that it was told of in an earlier term
   LaterTermReplacesPlace,  \* a place of a later term is stored also if it is behind
-  CursorWaitsForCounts     \* no entry is handed out before the counts of all earlier segments are known
+  CursorWaitsForCounts,    \* no entry is handed out before the counts of all earlier segments are known
+  UnsurePlaceIsNoWitness   \* a store that may have forgotten a place does not rule out a further one
 
 VARIABLES
   term,      \* the last one
@@ -34,9 +36,10 @@ VARIABLES
   from,      \* per term: where its leader began, Silent before
   at,        \* per term: where its leader is
   stored,    \* per term: the stores that have confirmed the next place
-  given      \* per entry: how often it was handed out
+  given,     \* per entry: how often it was handed out
+  doubt      \* per store: the last term of which it is unsure, or 0
 
-vars == <<term, leader, known, cursor, place, since, answers, from, at, stored, given>>
+vars == <<term, leader, known, cursor, place, since, answers, from, at, stored, given, doubt>>
 
 Terms == 1..MaxTerms
 Silent == MaxEntries + 1
@@ -51,36 +54,40 @@ Init ==
   /\ from = [t \in Terms |-> Silent] /\ at = [t \in Terms |-> Silent]
   /\ stored = [t \in Terms |-> {}]
   /\ given = [k \in 0..(MaxEntries - 1) |-> 0]
+  /\ doubt = [r \in Stores |-> 0]
 
 -----------------------------------------------------------------------------
 PlaceIn(r, t) == IF PlaceCountsInItsTerm /\ since[r] # t THEN 0 ELSE place[r]
 
+\* A store that has restarted never resumes a term.
+Leads(t) == doubt[leader[t]] < t
+
 \* The leader of a term looks for its first place, once.
 Begin(t) ==
-  /\ t <= term /\ t \notin known /\ at[t] = Silent
+  /\ Leads(t) /\ t <= term /\ t \notin known /\ at[t] = Silent
   /\ CursorWaitsForCounts => 1..(t - 1) \subseteq known
   /\ from' = [from EXCEPT ![t] = cursor]
   /\ at' = [at EXCEPT ![t] = Max(cursor, PlaceIn(leader[t], t))]
-  /\ UNCHANGED <<term, leader, known, cursor, place, since, answers, stored, given>>
+  /\ UNCHANGED <<term, leader, known, cursor, place, since, answers, stored, given, doubt>>
 
 \* The leader has a store keep the place behind the entry that it wants to hand out.
 Store(t, r) ==
-  /\ at[t] < MaxEntries /\ r \notin stored[t]
+  /\ Leads(t) /\ at[t] < MaxEntries /\ r \notin stored[t]
   /\ FencedTakesNoCursor => answers[t][r] = Silent
   /\ since[r] <= t
   /\ stored' = [stored EXCEPT ![t] = @ \cup {r}]
   /\ IF place[r] < at[t] + 1 \/ (since[r] < t /\ LaterTermReplacesPlace)
        THEN place' = [place EXCEPT ![r] = at[t] + 1] /\ since' = [since EXCEPT ![r] = t]
        ELSE UNCHANGED <<place, since>>
-  /\ UNCHANGED <<term, leader, known, cursor, answers, from, at, given>>
+  /\ UNCHANGED <<term, leader, known, cursor, answers, from, at, given, doubt>>
 
 HandOut(t) ==
-  /\ at[t] < MaxEntries /\ leader[t] \in stored[t]
+  /\ Leads(t) /\ at[t] < MaxEntries /\ leader[t] \in stored[t]
   /\ CursorOnQuorumFirst => Cardinality(stored[t]) >= Quorum
   /\ given' = [given EXCEPT ![at[t]] = @ + 1]
   /\ at' = [at EXCEPT ![t] = @ + 1]
   /\ stored' = [stored EXCEPT ![t] = {}]
-  /\ UNCHANGED <<term, leader, known, cursor, place, since, answers, from>>
+  /\ UNCHANGED <<term, leader, known, cursor, place, since, answers, from, doubt>>
 
 -----------------------------------------------------------------------------
 \* The next segment opens at another store.
@@ -89,25 +96,36 @@ FailOver ==
   /\ term' = term + 1
   /\ \E r \in Stores \ {leader[term]} :
        leader' = [t \in Terms |-> IF t > term THEN r ELSE leader[t]]
-  /\ UNCHANGED <<known, cursor, place, since, answers, from, at, stored, given>>
+  /\ UNCHANGED <<known, cursor, place, since, answers, from, at, stored, given, doubt>>
 
 Fence(t, r) ==
   /\ t < term /\ t \notin known /\ answers[t][r] = Silent
   /\ answers' = [answers EXCEPT ![t][r] = PlaceIn(r, t)]
-  /\ UNCHANGED <<term, leader, known, cursor, place, since, from, at, stored, given>>
+  /\ UNCHANGED <<term, leader, known, cursor, place, since, from, at, stored, given, doubt>>
 
 Recover(t) ==
   /\ t < term /\ t \notin known
   /\ LET told == {r \in Stores : answers[t][r] # Silent}
+         sure == {r \in told : UnsurePlaceIsNoWitness => doubt[r] < t}
+         needed == Cardinality(Stores) - Quorum + 1
          places == {answers[t][r] : r \in told} IN
-     /\ Cardinality(told) >= Cardinality(Stores) - Quorum + 1
+     /\ Cardinality(told) >= needed
+     /\ leader[t] \in sure \/ Cardinality(sure) >= needed
      /\ \E k \in (IF FurthestPlaceCounts THEN {Largest(places)} ELSE places) :
           cursor' = Max(cursor, k)
   /\ known' = known \cup {t}
-  /\ UNCHANGED <<term, leader, place, since, answers, from, at, stored, given>>
+  /\ UNCHANGED <<term, leader, place, since, answers, from, at, stored, given, doubt>>
+
+\* Restarts without its place.  It is sure again in the terms that begin later.
+Forget(r) ==
+  /\ Cardinality({s \in Stores : doubt[s] > 0}) < MaxForgetful /\ since[r] > 0
+  /\ doubt' = [doubt EXCEPT ![r] = term]
+  /\ place' = [place EXCEPT ![r] = 0] /\ since' = [since EXCEPT ![r] = 0]
+  /\ UNCHANGED <<term, leader, known, cursor, answers, from, at, stored, given>>
 
 Next ==
   \/ FailOver
+  \/ \E r \in Stores : Forget(r)
   \/ \E t \in 1..term :
        Begin(t) \/ HandOut(t) \/ Recover(t) \/ \E r \in Stores : Store(t, r) \/ Fence(t, r)
 

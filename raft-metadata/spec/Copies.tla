@@ -6,6 +6,9 @@
 (* lease has run out: BeginSeal, fence N - AckQuorum + 1 stores, take the  *)
 (* longest durable answer, copy it to AckQuorum stores, CommitSeal.        *)
 (*                                                                         *)
+(* A store may also forget its newest writes, through damage or a power    *)
+(* cut.  It is then unsure: its length is only a lower bound.              *)
+(*                                                                         *)
 (* One writer and no truncation, so every log is a prefix of the leader's: *)
 (* a length says it all.  The old leader may live on and know nothing.     *)
 (* Everything else of a segment's life is in SegmentLife.                  *)
@@ -19,15 +22,20 @@ CONSTANTS
   MaxEntries,
   MaxCrashes,       \* how often a process dies and comes back
   MaxLostDisks,     \* how many stores come back empty; promises hold below AckQuorum
+  MaxForgetful,     \* how many stores may forget their newest writes
   \* ---- the rules
   AckNeedsQuorum,         \* the leader's own copy is not enough
+  AckNeedsLeader,         \* ... but it is always needed, so a sure leader's length bounds the acks
   FenceEnough,            \* N - AckQuorum + 1 fenced stores: every ack quorum meets one
   FencedRefusesAppends,   \* a fenced store takes nothing more from the old epoch
   AnswerAfterForce,       \* it forces all it took before it answers: nothing may turn durable later
   PromiseIsDurable,       \* ... also after a crash
   CountIsLongest,         \* the count is the longest answer, not any
   CopyBeforeCommit,       \* the count is durable at AckQuorum stores before it is committed
-  LostStoreDoesNotAnswer  \* a store that lost its directory is a new one: it knows nothing of the old
+  LostStoreDoesNotAnswer, \* a store that lost its directory is a new one: it knows nothing of the old
+  UnsureIsNoWitness,      \* the answer of an unsure store does not rule out a longer log
+  UnsureLengthCounts,     \* ... but the entries that it still has are kept
+  DoubtIsDurable          \* a store is still unsure after another crash
 
 VARIABLES
   written,   \* entries in the leader's log
@@ -42,9 +50,13 @@ VARIABLES
   promised,  \* stores that will refuse the old epoch
   answers,   \* per store: its answer to the fence, or Silent
   lost,      \* stores whose disk was lost
-  crashes
+  crashes,
+  forgot,    \* stores that may have lost their newest writes
+  unsure,    \* those of them that know it
+  witnesses  \* stores that were sure when they answered
 
-vars == <<written, taken, dur, told, leading, acked, state, count, chosen, promised, answers, lost, crashes>>
+doubts == <<forgot, unsure, witnesses>>
+vars == <<written, taken, dur, told, leading, acked, state, count, chosen, promised, answers, lost, crashes, doubts>>
 
 Silent == MaxEntries + 1
 Largest(lengths) == CHOOSE k \in lengths : \A l \in lengths : l <= k
@@ -57,6 +69,7 @@ Init ==
   /\ state = "open" /\ count = 0 /\ chosen = FALSE
   /\ promised = {} /\ answers = [r \in Stores |-> Silent]
   /\ lost = {} /\ crashes = 0
+  /\ forgot = {} /\ unsure = {} /\ witnesses = {}
 
 -----------------------------------------------------------------------------
 Takes(r) == FencedRefusesAppends => r \notin promised
@@ -65,39 +78,40 @@ Append ==
   /\ leading /\ written < MaxEntries /\ Takes(FirstLeader)
   /\ written' = written + 1
   /\ taken' = [taken EXCEPT ![FirstLeader] = written + 1]
-  /\ UNCHANGED <<dur, told, leading, acked, state, count, chosen, promised, answers, lost, crashes>>
+  /\ UNCHANGED <<dur, told, leading, acked, state, count, chosen, promised, answers, lost, crashes, doubts>>
 
 \* A pushed entry arrives, now or much later.
 Receive(r) ==
   /\ leading /\ r # FirstLeader /\ r \notin lost /\ Takes(r)
   /\ taken[r] < written
   /\ taken' = [taken EXCEPT ![r] = @ + 1]
-  /\ UNCHANGED <<written, dur, told, leading, acked, state, count, chosen, promised, answers, lost, crashes>>
+  /\ UNCHANGED <<written, dur, told, leading, acked, state, count, chosen, promised, answers, lost, crashes, doubts>>
 
 Sync(r) ==
   /\ dur[r] < taken[r]
   /\ dur' = [dur EXCEPT ![r] = taken[r]]
-  /\ UNCHANGED <<written, taken, told, leading, acked, state, count, chosen, promised, answers, lost, crashes>>
+  /\ UNCHANGED <<written, taken, told, leading, acked, state, count, chosen, promised, answers, lost, crashes, doubts>>
 
 \* The follower's reply reaches the leader; what it says was true when it was sent.
 Hear(r) ==
   /\ leading /\ r \notin lost /\ told[r] < dur[r]
   /\ told' = [told EXCEPT ![r] = dur[r]]
-  /\ UNCHANGED <<written, taken, dur, leading, acked, state, count, chosen, promised, answers, lost, crashes>>
+  /\ UNCHANGED <<written, taken, dur, leading, acked, state, count, chosen, promised, answers, lost, crashes, doubts>>
 
 Ack ==
   /\ leading /\ acked < written
   /\ IF AckNeedsQuorum
        THEN Cardinality({r \in Stores : acked < told[r]}) >= AckQuorum
        ELSE acked < told[FirstLeader]
+  /\ AckNeedsLeader => acked < told[FirstLeader]
   /\ acked' = acked + 1
-  /\ UNCHANGED <<written, taken, dur, told, leading, state, count, chosen, promised, answers, lost, crashes>>
+  /\ UNCHANGED <<written, taken, dur, told, leading, state, count, chosen, promised, answers, lost, crashes, doubts>>
 
 -----------------------------------------------------------------------------
 BeginSeal ==
   /\ state = "open"
   /\ state' = "sealing"
-  /\ UNCHANGED <<written, taken, dur, told, leading, acked, count, chosen, promised, answers, lost, crashes>>
+  /\ UNCHANGED <<written, taken, dur, told, leading, acked, count, chosen, promised, answers, lost, crashes, doubts>>
 
 MayAnswer(r) == LostStoreDoesNotAnswer => r \notin lost
 
@@ -107,18 +121,25 @@ Fence(r) ==
   /\ AnswerAfterForce => dur[r] = taken[r]
   /\ promised' = promised \cup {r}
   /\ answers' = [answers EXCEPT ![r] = dur[r]]
-  /\ UNCHANGED <<written, taken, dur, told, leading, acked, state, count, chosen, lost, crashes>>
+  /\ witnesses' = IF UnsureIsNoWitness /\ r \in unsure THEN witnesses ELSE witnesses \cup {r}
+  /\ UNCHANGED <<written, taken, dur, told, leading, acked, state, count, chosen, lost, crashes, forgot, unsure>>
 
 Answered == {r \in Stores : answers[r] # Silent}
 Needed   == Cardinality(Stores) - AckQuorum + (IF FenceEnough THEN 1 ELSE 0)
 
+\* No acknowledged log can be longer than the longest answer of a witness.
+Settled == FirstLeader \in witnesses \/ Cardinality(witnesses) >= Needed
+
+\* Time decides nothing: without enough witnesses, every store that still exists must answer.
 Choose ==
   /\ state = "sealing" /\ ~chosen
   /\ Answered # {} /\ Cardinality(Answered) >= Needed
-  /\ LET lengths == {answers[r] : r \in Answered} IN
+  /\ Settled \/ Stores \ lost \subseteq Answered
+  /\ LET sources == IF witnesses # {} /\ (Settled \/ ~UnsureLengthCounts) THEN witnesses ELSE Answered
+         lengths == {answers[r] : r \in sources} IN
      \E k \in (IF CountIsLongest THEN {Largest(lengths)} ELSE lengths) : count' = k
   /\ chosen' = TRUE
-  /\ UNCHANGED <<written, taken, dur, told, leading, acked, state, promised, answers, lost, crashes>>
+  /\ UNCHANGED <<written, taken, dur, told, leading, acked, state, promised, answers, lost, crashes, doubts>>
 
 \* From a store that has it to one that has not; a new store may take a copy like any other.
 Copy(from, to) ==
@@ -126,7 +147,7 @@ Copy(from, to) ==
   /\ count <= dur[from] /\ dur[to] < count
   /\ taken' = [taken EXCEPT ![to] = count]
   /\ dur' = [dur EXCEPT ![to] = count]
-  /\ UNCHANGED <<written, told, leading, acked, state, count, chosen, promised, answers, lost, crashes>>
+  /\ UNCHANGED <<written, told, leading, acked, state, count, chosen, promised, answers, lost, crashes, doubts>>
 
 Holders == {r \in Stores : count <= dur[r]}
 
@@ -134,7 +155,7 @@ CommitSeal ==
   /\ state = "sealing" /\ chosen
   /\ CopyBeforeCommit => Cardinality(Holders) >= AckQuorum
   /\ state' = "sealed"
-  /\ UNCHANGED <<written, taken, dur, told, leading, acked, count, chosen, promised, answers, lost, crashes>>
+  /\ UNCHANGED <<written, taken, dur, told, leading, acked, count, chosen, promised, answers, lost, crashes, doubts>>
 
 -----------------------------------------------------------------------------
 \* Dies and comes back: what was not forced is kept in part, and a leader leads no more.
@@ -145,7 +166,18 @@ Crash(r) ==
        /\ dur' = [dur EXCEPT ![r] = kept]
   /\ promised' = IF PromiseIsDurable THEN promised ELSE promised \ {r}
   /\ leading' = (leading /\ r # FirstLeader)
-  /\ UNCHANGED <<written, told, acked, state, count, chosen, answers, lost>>
+  /\ unsure' = IF DoubtIsDurable THEN unsure ELSE unsure \ {r}
+  /\ UNCHANGED <<written, told, acked, state, count, chosen, answers, lost, forgot, witnesses>>
+
+\* Restarts with any prefix of its log.  The leader still counts what the store has confirmed.
+Forget(r) ==
+  /\ Cardinality(forgot) < MaxForgetful /\ r \notin forgot \cup lost
+  /\ forgot' = forgot \cup {r} /\ unsure' = unsure \cup {r}
+  /\ \E kept \in 0..dur[r] :
+       /\ taken' = [taken EXCEPT ![r] = kept]
+       /\ dur' = [dur EXCEPT ![r] = kept]
+  /\ leading' = (leading /\ r # FirstLeader)
+  /\ UNCHANGED <<written, told, acked, state, count, chosen, promised, answers, lost, crashes, witnesses>>
 
 LoseDisk(r) ==
   /\ Cardinality(lost) < MaxLostDisks /\ r \notin lost
@@ -154,11 +186,11 @@ LoseDisk(r) ==
   /\ dur' = [dur EXCEPT ![r] = 0]
   /\ promised' = promised \ {r}
   /\ leading' = (leading /\ r # FirstLeader)
-  /\ UNCHANGED <<written, told, acked, state, count, chosen, answers, crashes>>
+  /\ UNCHANGED <<written, told, acked, state, count, chosen, answers, crashes, doubts>>
 
 Next ==
   \/ Append \/ Ack \/ BeginSeal \/ Choose \/ CommitSeal
-  \/ \E r \in Stores : Receive(r) \/ Sync(r) \/ Hear(r) \/ Fence(r) \/ Crash(r) \/ LoseDisk(r)
+  \/ \E r \in Stores : Receive(r) \/ Sync(r) \/ Hear(r) \/ Fence(r) \/ Crash(r) \/ LoseDisk(r) \/ Forget(r)
   \/ \E from, to \in Stores : Copy(from, to)
 
 Spec == Init /\ [][Next]_vars
@@ -169,12 +201,17 @@ Alike == Permutations(Stores \ {FirstLeader})
 -----------------------------------------------------------------------------
 \* What was acknowledged is on a disk, and inside the count once that is final, whoever dies.
 AckedIsNeverLost ==
-  /\ \E r \in Stores : acked <= dur[r]
-  /\ state = "sealed" => acked <= count
+  Cardinality(lost \cup forgot) < AckQuorum =>
+    /\ \E r \in Stores : acked <= dur[r]
+    /\ state = "sealed" => acked <= count
+
+\* However many stores have failed, the count includes every acknowledged entry that one still has.
+IntactCopyIsKept ==
+  state = "sealed" => acked <= count \/ \A r \in Stores : dur[r] <= count
 
 \* The count is final, and so many stores hold it that AckQuorum - 1 disks may still be lost.
 SealedIsFrozen ==
-  state = "sealed" => Cardinality(Holders \cup lost) >= AckQuorum
+  state = "sealed" => Cardinality(Holders \cup lost \cup forgot) >= AckQuorum
 
 TypeOK ==
   /\ acked <= written /\ written <= MaxEntries

@@ -19,10 +19,12 @@ CONSTANTS
   AckQuorum,
   MaxEntries,
   MaxLostDisks,
+  MaxForgetful,     \* how many stores may forget their newest writes, unless a disk is lost
   \* ---- the rules
   NothingIsCut,         \* a store that has more than the count keeps it: who proposes it may have counted on that
   SealedCountStays,     \* a store that was sealed takes no more, so a recovery takes over the least of such counts
-  SealedIsAskedFirst    \* ... and the store says so only if it was sealed before it counted
+  SealedIsAskedFirst,   \* ... and the store says so only if it was sealed before it counted
+  SealEndsDoubt         \* a seal is durable, so a sealed store is sure of its end whatever else it has forgotten
 
 VARIABLES
   has,       \* per store: entries on its disk
@@ -33,9 +35,10 @@ VARIABLES
   choice,    \* per recovery: its count, or Silent
   holders,   \* per recovery: the stores that said they have it
   count,     \* in the register, or Silent
-  lost
+  lost,
+  unsure     \* stores that may have lost their newest writes
 
-vars == <<has, sealed, acked, answers, final, choice, holders, count, lost>>
+vars == <<has, sealed, acked, answers, final, choice, holders, count, lost, unsure>>
 
 Silent == MaxEntries + 1
 Needed == Cardinality(Stores) - AckQuorum + 1
@@ -45,7 +48,7 @@ Least(lengths) == CHOOSE k \in lengths : \A l \in lengths : k <= l
 Init ==
   /\ has \in {h \in [Stores -> 0..MaxEntries] : \A r \in Stores : h[r] <= h[FirstLeader]}
   /\ acked \in {k \in 0..MaxEntries : Cardinality({r \in Stores : k <= has[r]}) >= AckQuorum}
-  /\ sealed = {} /\ lost = {}
+  /\ sealed = {} /\ lost = {} /\ unsure = {}
   /\ answers = [i \in Recoveries |-> [r \in Stores |-> Silent]]
   /\ final = [i \in Recoveries |-> {}]
   /\ choice = [i \in Recoveries |-> Silent]
@@ -57,19 +60,29 @@ Fence(i, r) ==
   /\ count = Silent /\ choice[i] = Silent /\ answers[i][r] = Silent /\ r \notin lost
   /\ answers' = [answers EXCEPT ![i][r] = has[r]]
   /\ final' = IF r \in sealed THEN [final EXCEPT ![i] = @ \cup {r}] ELSE final
-  /\ UNCHANGED <<has, sealed, acked, choice, holders, count, lost>>
+  /\ UNCHANGED <<has, sealed, acked, choice, holders, count, lost, unsure>>
 
-CountOf(lengths, sealedLengths) ==
-  IF SealedCountStays /\ sealedLengths # {} THEN Least(sealedLengths) ELSE Largest(lengths)
+\* The stores that are sure of their end, among those that answered and those that were sealed.
+Witnesses(told, known) == (told \ unsure) \cup (IF SealEndsDoubt THEN known ELSE {})
+
+\* At most one store fails here, so the answers of all stores always include enough witnesses.
+Settled(told, known) ==
+  /\ Cardinality(told) >= Needed
+  /\ FirstLeader \in Witnesses(told, known) \/ Cardinality(Witnesses(told, known)) >= Needed
+
+CountOf(length, told, known) ==
+  LET sure == Witnesses(told, known) IN
+  IF SealedCountStays /\ sure \cap known # {}
+    THEN Least({length[r] : r \in sure \cap known})
+    ELSE Largest({length[r] : r \in sure})
 
 Choose(i) ==
   /\ count = Silent /\ choice[i] = Silent
   /\ LET told == {r \in Stores : answers[i][r] # Silent}
          known == IF SealedIsAskedFirst THEN final[i] ELSE told \cap sealed IN
-     /\ Cardinality(told) >= Needed
-     /\ choice' = [choice EXCEPT ![i] =
-          CountOf({answers[i][r] : r \in told}, {answers[i][r] : r \in known})]
-  /\ UNCHANGED <<has, sealed, acked, answers, final, holders, count, lost>>
+     /\ Settled(told, known)
+     /\ choice' = [choice EXCEPT ![i] = CountOf(answers[i], told, known)]
+  /\ UNCHANGED <<has, sealed, acked, answers, final, holders, count, lost, unsure>>
 
 \* A store that has fewer entries gets the others from one that has them, and is sealed.
 Hold(i, r) ==
@@ -80,7 +93,7 @@ Hold(i, r) ==
   /\ has' = [has EXCEPT ![r] = IF @ < choice[i] THEN choice[i] ELSE @]
   /\ sealed' = sealed \cup {r}
   /\ holders' = [holders EXCEPT ![i] = @ \cup {r}]
-  /\ UNCHANGED <<acked, answers, final, choice, count, lost>>
+  /\ UNCHANGED <<acked, answers, final, choice, count, lost, unsure>>
 
 \* Without the rule: what does not fit is removed, to be copied anew.
 Cut(i, r) ==
@@ -89,23 +102,30 @@ Cut(i, r) ==
   /\ has[r] > choice[i] \/ (has[r] < choice[i] /\ r \in sealed)
   /\ has' = [has EXCEPT ![r] = 0]
   /\ sealed' = sealed \ {r}
-  /\ UNCHANGED <<acked, answers, final, choice, holders, count, lost>>
+  /\ UNCHANGED <<acked, answers, final, choice, holders, count, lost, unsure>>
 
 Propose(i) ==
   /\ count = Silent /\ choice[i] # Silent
   /\ Cardinality(holders[i]) >= AckQuorum
   /\ count' = choice[i]
-  /\ UNCHANGED <<has, sealed, acked, answers, final, choice, holders, lost>>
+  /\ UNCHANGED <<has, sealed, acked, answers, final, choice, holders, lost, unsure>>
 
 \* It comes back as a new store, which is no replica of this segment.
 LoseDisk(r) ==
-  /\ Cardinality(lost) < MaxLostDisks /\ r \notin lost
+  /\ Cardinality(lost) < MaxLostDisks /\ r \notin lost /\ unsure = {}
   /\ lost' = lost \cup {r}
   /\ has' = [has EXCEPT ![r] = 0]
-  /\ UNCHANGED <<sealed, acked, answers, final, choice, holders, count>>
+  /\ UNCHANGED <<sealed, acked, answers, final, choice, holders, count, unsure>>
+
+\* Restarts with any prefix of its log, unless that is sealed.
+Forget(r) ==
+  /\ count = Silent /\ Cardinality(unsure) < MaxForgetful /\ r \notin unsure /\ lost = {}
+  /\ unsure' = unsure \cup {r}
+  /\ \E kept \in (IF r \in sealed THEN {has[r]} ELSE 0..has[r]) : has' = [has EXCEPT ![r] = kept]
+  /\ UNCHANGED <<sealed, acked, answers, final, choice, holders, count, lost>>
 
 Next ==
-  \/ \E r \in Stores : LoseDisk(r)
+  \/ \E r \in Stores : LoseDisk(r) \/ Forget(r)
   \/ \E i \in Recoveries :
        Choose(i) \/ Propose(i) \/ \E r \in Stores : Fence(i, r) \/ Hold(i, r) \/ Cut(i, r)
 
@@ -125,8 +145,8 @@ SealedIsFrozen ==
 \* Whoever answers the next recovery can hold the count that it will choose.
 CountCanBeHeld ==
   \A told \in SUBSET (Stores \ lost) :
-    Cardinality(told) >= Needed =>
-      LET next == CountOf({has[r] : r \in told}, {has[r] : r \in told \cap sealed}) IN
+    Settled(told, told \cap sealed) =>
+      LET next == CountOf(has, told, told \cap sealed) IN
       \A r \in told : has[r] >= next \/ r \notin sealed
 
 TypeOK ==

@@ -24,6 +24,7 @@ class CopiedCursorTest extends RulesTest {
                 new MissingRule("FurthestPlaceCounts", "DeliveredOnce", 1),
                 new MissingRule("PlaceCountsInItsTerm", "NothingIsSkipped", 1),
                 new MissingRule("LaterTermReplacesPlace", "DeliveredOnce", 1),
-                new MissingRule("CursorWaitsForCounts", "DeliveredOnce", 1));
+                new MissingRule("CursorWaitsForCounts", "DeliveredOnce", 1),
+new MissingRule("UnsurePlaceIsNoWitness", "DeliveredOnce", 1));
     }
 }

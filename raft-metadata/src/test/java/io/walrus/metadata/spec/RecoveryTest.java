@@ -27,6 +27,7 @@ class RecoveryTest extends RulesTest {
         return Stream.of(
                 new MissingRule("NothingIsCut", "SealedIsFrozen", 1),
                 new MissingRule("SealedCountStays", "CountCanBeHeld", 1),
-                new MissingRule("SealedIsAskedFirst", "AckedIsNeverLost", 1));
+                new MissingRule("SealedIsAskedFirst", "AckedIsNeverLost", 1),
+new MissingRule("SealEndsDoubt", "CountCanBeHeld", 1));
     }
 }
