@@ -90,7 +90,7 @@ final class ModuleMap {
             node.storage.directory  : metadata metadata.codec metadata.raft metadata.raft.storage node.storage.remote wal.format
             node.storage.format     : internal metadata metadata.lease node.task protocol wal
             node.storage.remote     : internal.store metadata metadata.codec node.task
-            node.storage.engine     : internal metadata metadata.lease node.storage.format node.task protocol wal
+            node.storage.engine     : internal metadata metadata.lease node.storage.format node.task protocol wal wal.health
             node.storage.producer   : internal metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
             node.storage.packed     : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.producer node.task protocol wal wal.file
             node.storage.copy       : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal

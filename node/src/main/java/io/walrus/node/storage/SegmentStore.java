@@ -21,6 +21,7 @@ import io.walrus.node.storage.engine.Saturation;
 import io.walrus.node.storage.engine.SegmentLog;
 import io.walrus.node.storage.engine.StorageObserver;
 import io.walrus.node.storage.engine.SyncTimes;
+import io.walrus.node.storage.engine.UnsureSegments;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.SegmentStreams;
@@ -216,9 +217,18 @@ public final class SegmentStore {
         var stored = new StoredLog(wal, packed);
         SegmentLog log = entries.apply(stored);
         this.cursors = new CursorLogs(wal, workers);
+        var unsure = new UnsureSegments(wal, events.lossMark());
         this.replicas =
                 new ReplicaStore(
-                        wal, log, packed, damage, workers, cursors, producerMemory, damaged);
+                        wal,
+                        log,
+                        packed,
+                        damage,
+                        unsure,
+                        workers,
+                        cursors,
+                        producerMemory,
+                        damaged);
 
         this.writers =
                 new SegmentWriters(

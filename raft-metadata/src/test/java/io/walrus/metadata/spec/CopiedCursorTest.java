@@ -25,6 +25,6 @@ class CopiedCursorTest extends RulesTest {
                 new MissingRule("PlaceCountsInItsTerm", "NothingIsSkipped", 1),
                 new MissingRule("LaterTermReplacesPlace", "DeliveredOnce", 1),
                 new MissingRule("CursorWaitsForCounts", "DeliveredOnce", 1),
-new MissingRule("UnsurePlaceIsNoWitness", "DeliveredOnce", 1));
+                new MissingRule("UnsurePlaceIsNoWitness", "DeliveredOnce", 1));
     }
 }

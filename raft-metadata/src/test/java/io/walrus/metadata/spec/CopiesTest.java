@@ -27,9 +27,9 @@ class CopiesTest extends RulesTest {
                 new MissingRule("CountIsLongest", "AckedIsNeverLost", 1),
                 new MissingRule("CopyBeforeCommit", "SealedIsFrozen", 1),
                 new MissingRule("LostStoreDoesNotAnswer", "AckedIsNeverLost", 1),
-new MissingRule("AckNeedsLeader", "AckedIsNeverLost", 1),
-new MissingRule("UnsureIsNoWitness", "AckedIsNeverLost", 1),
-new MissingRule("UnsureLengthCounts", "IntactCopyIsKept", 1),
-new MissingRule("DoubtIsDurable", "AckedIsNeverLost", 1));
+                new MissingRule("AckNeedsLeader", "AckedIsNeverLost", 1),
+                new MissingRule("UnsureIsNoWitness", "AckedIsNeverLost", 1),
+                new MissingRule("UnsureLengthCounts", "IntactCopyIsKept", 1),
+                new MissingRule("DoubtIsDurable", "AckedIsNeverLost", 1));
     }
 }

@@ -28,6 +28,6 @@ class RecoveryTest extends RulesTest {
                 new MissingRule("NothingIsCut", "SealedIsFrozen", 1),
                 new MissingRule("SealedCountStays", "CountCanBeHeld", 1),
                 new MissingRule("SealedIsAskedFirst", "AckedIsNeverLost", 1),
-new MissingRule("SealEndsDoubt", "CountCanBeHeld", 1));
+                new MissingRule("SealEndsDoubt", "CountCanBeHeld", 1));
     }
 }

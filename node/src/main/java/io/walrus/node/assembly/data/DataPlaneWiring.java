@@ -480,6 +480,7 @@ public final class DataPlaneWiring {
         maintenance.add(drain);
         maintenance.add(new UnreplicatedSegments(self, metadata, rollover));
         maintenance.add(replicaMonitor);
+        maintenance.add(replication.unsureReplicas());
         maintenance.add(rebalancer);
         maintenance.add(packer);
         maintenance.add(scrubber);

@@ -1,5 +1,7 @@
 package io.walrus.node.segment.replica;
 
+import static io.walrus.node.segment.replica.SegmentRecovery.nodesOf;
+
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
@@ -25,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Finds the count of one segment whose leader is gone, and has it committed: asks the replicas to
@@ -37,14 +40,16 @@ final class RecoveryRun {
     private static final System.Logger LOG = System.getLogger(RecoveryRun.class.getName());
 
     /**
-     * How long a live replica is waited for when there are enough answers without it. Another one
-     * may have lost entries without knowing, for example in a power cut before they were synced.
+     * How long a live replica is waited for when the other answers are sufficient. It then needs no
+     * repair later, and it covers a loss that a witness cannot notice, such as a zeroed end of its
+     * log or an earlier release's power cut.
      */
     private static final long LIVE_MILLIS_MAX = 2_000;
 
     /** The same for a replica that does not count as live, but may answer, like a draining one. */
     private static final long GRACE_MILLIS = 50;
 
+    /** After this time, insufficient answers are reported, and the next run asks again. */
     private static final long MILLIS_MAX = 6_000;
 
     private final MetadataService metadata;
@@ -168,18 +173,9 @@ final class RecoveryRun {
                                         : waitedMillis < GRACE_MILLIS && !links.isSilent(node));
     }
 
-    private static List<Integer> nodesOf(List<SegmentRecovery.Answer> told) {
-        return told.stream().map(answer -> answer.replica().node()).toList();
-    }
-
     private CompletionStage<Outcome> sealAndPropose(List<SegmentRecovery.Answer> told) {
         if (!isSufficient(told)) {
-            throw Reason.PEER_UNAVAILABLE.refusal(
-                    "expected %d undamaged replicas among nodes %s to answer, found %s; start the missing nodes"
-                            .formatted(
-                                    segment.answersNeeded(),
-                                    segment.replicas(),
-                                    nodesOf(SegmentRecovery.witnesses(told))));
+            throw Reason.PEER_UNAVAILABLE.refusal(whatIsAwaited(told));
         }
         SegmentRecovery found = SegmentRecovery.from(told, segment.answersNeeded());
         SealQuorum.Targets targets =
@@ -196,15 +192,54 @@ final class RecoveryRun {
                 .thenApply(outcome -> warnIfIncomplete(outcome, found, told));
     }
 
+    /** Health quotes this text once the seal has stalled. */
+    private String whatIsAwaited(List<SegmentRecovery.Answer> told) {
+        List<Integer> answered = nodesOf(told);
+        List<Integer> silent =
+                segment.holders(metadata.view()).stream()
+                        .filter(node -> !answered.contains(node))
+                        .sorted()
+                        .toList();
+        List<Integer> unsure = unsureAmong(told);
+        String why =
+                unsure.isEmpty()
+                        ? "too few of its replicas have answered"
+                        : named(unsure)
+                                + " may have lost entries or cursor positions through damage or a power cut";
+        return "it is waiting for %s, because %s; start the missing nodes, or give up what only they have with %s"
+                .formatted(
+                        named(silent),
+                        why,
+                        silent.stream()
+                                .map("'walrus node remove %s --force'"::formatted)
+                                .collect(Collectors.joining(" and ")));
+    }
+
+    private static List<Integer> unsureAmong(List<SegmentRecovery.Answer> told) {
+        List<SegmentRecovery.Answer> witnesses = SegmentRecovery.witnesses(told);
+        return nodesOf(
+                told.stream()
+                        .filter(one -> !witnesses.contains(one) || !one.isCursorSure())
+                        .toList());
+    }
+
+    private static String named(List<Integer> nodes) {
+        return nodes.size() == 1 ? "node " + nodes.get(0) : "nodes " + nodes;
+    }
+
     private Outcome warnIfIncomplete(
             Outcome outcome, SegmentRecovery found, List<SegmentRecovery.Answer> told) {
-        if (outcome.isApplied() && !segment.isWholeAt(nodesOf(SegmentRecovery.healthy(told)))) {
+        if (outcome.isApplied() && !SegmentRecovery.hasAllEntries(segment, told)) {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "{0} was sealed with the {1} entries that nodes {2} can read. Its other replicas are gone or damaged, so later entries may be lost",
+                    "{0} was sealed with the {1} entries that {2} can read. {3}, so later entries may be lost",
                     stored,
                     Long.toString(found.count()),
-                    nodesOf(told));
+                    named(nodesOf(told)),
+                    told.size() < segment.replicas().size()
+                            ? "Its other replicas have left the cluster"
+                            : "It has no other replica, and %s suffered damage or a power cut"
+                                    .formatted(named(unsureAmong(told))));
         }
         return outcome;
     }

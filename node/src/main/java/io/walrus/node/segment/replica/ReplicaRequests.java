@@ -14,6 +14,7 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Scheduler;
@@ -55,6 +56,9 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
 
     /** A recovery repeats an unanswered request within this time. */
     private static final long REPEAT_MILLIS = 2_000;
+
+    /** What a copy was before its entries were counted. */
+    private record BeforeFence(boolean isSealed, boolean isDamaged, boolean isUnsure) {}
 
     private record Fenced(StoredSegment segment, long count) {}
 
@@ -132,12 +136,14 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
      * is, when its leader can move it no more.
      */
     private CompletionStage<SegmentRecovery.Answer> fence(StoredSegment held) {
-        boolean isSealed = store.replicas().isSealed(held);
-        boolean wasDamaged = store.replicas().isDamaged(held);
+        ReplicaStore here = store.replicas();
+        var before =
+                new BeforeFence(
+                        here.isSealed(held), here.isDamaged(held), here.unsure().contains(held));
         return store.writers()
                 .fence(held)
                 .thenCompose(count -> whenDurable(held, count))
-                .thenCompose(count -> fenced(held, count, isSealed, wasDamaged));
+                .thenCompose(count -> fenced(held, count, before));
     }
 
     /**
@@ -167,27 +173,49 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
     }
 
     private CompletionStage<SegmentRecovery.Answer> fenced(
-            StoredSegment held, long count, boolean isSealed, boolean wasDamaged) {
+            StoredSegment held, long count, BeforeFence before) {
         return store.cursors()
                 .position(held.topic(), held.number())
-                .thenApply(cursor -> fenced(held, count, isSealed, wasDamaged, cursor));
+                .thenCompose(
+                        cursor ->
+                                before.isDamaged() || store.replicas().isDamaged(held)
+                                        ? store.onWorker(() -> damaged(held, count, before, cursor))
+                                        : CompletableFuture.completedStage(
+                                                intact(held, count, before, cursor)));
     }
 
-    private SegmentRecovery.Answer fenced(
-            StoredSegment held,
-            long count,
-            boolean isSealed,
-            boolean wasDamaged,
-            CursorPosition cursor) {
+    /** A seal is durable with all its entries, whatever else the log has lost. */
+    private SegmentRecovery.Answer intact(
+            StoredSegment held, long count, BeforeFence before, CursorPosition cursor) {
         return new SegmentRecovery.Answer(
                 new Replica(self.nodeId(), self.storeId()),
                 count,
-                isSealed,
+                before.isSealed(),
                 cursor,
-                wasDamaged || store.replicas().isDamaged(held)
-                        ? Optional.of(store.replicas().damagedOffsets(held))
-                        : Optional.empty(),
-                store.replicas().isCursorDamaged(held.topic()));
+                Optional.empty(),
+                before.isSealed() || !before.isUnsure(),
+                isCursorSure(held, before));
+    }
+
+    /** The count is outdated if another recovery has replaced the copy in the meantime. */
+    private SegmentRecovery.Answer damaged(
+            StoredSegment held, long count, BeforeFence before, CursorPosition cursor) {
+        ReplicaStore here = store.replicas();
+        List<Long> offsets = here.damagedOffsets(held);
+        boolean isEndSure =
+                !before.isUnsure() && !here.damageHidesEnd(held) && here.isDamaged(held);
+        return new SegmentRecovery.Answer(
+                new Replica(self.nodeId(), self.storeId()),
+                count,
+                before.isSealed(),
+                cursor,
+                Optional.of(offsets),
+                isEndSure,
+                isCursorSure(held, before));
+    }
+
+    private boolean isCursorSure(StoredSegment held, BeforeFence before) {
+        return !before.isUnsure() && !store.replicas().isCursorDamaged(held.topic());
     }
 
     /**

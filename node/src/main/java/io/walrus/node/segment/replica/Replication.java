@@ -25,6 +25,7 @@ import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -35,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The replicas of this node and of the segments that it leads. Any thread; nothing blocks. */
 public final class Replication implements Replicas, MaintainedPart {
@@ -51,6 +53,7 @@ public final class Replication implements Replicas, MaintainedPart {
     private final ReplicaRequests requests;
     private final ReplicaRepair repair;
     private final DamagedReplicas damaged;
+    private final UnsureReplicas unsure;
     private final Decommission decommission;
     private final Map<StoredSegment, ReplicaSet> open = new ConcurrentHashMap<>();
     private final Recoveries recoveries;
@@ -93,6 +96,7 @@ public final class Replication implements Replicas, MaintainedPart {
         this.recoveries = new Recoveries(metadata, links, store, liveNodes, stalls);
         var spares = new SpareCopies(metadata, links, liveNodes, stalls);
         this.damaged = new DamagedReplicas(self, metadata, store, copier, spares, stalls);
+        this.unsure = new UnsureReplicas(self, metadata, store, this::askToRoll, liveNodes);
         this.decommission = new Decommission(self, metadata, spares);
         links.answerHere(requests);
     }
@@ -103,6 +107,11 @@ public final class Replication implements Replicas, MaintainedPart {
 
     ReplicaRepair repair() {
         return repair;
+    }
+
+    /** The part that ends this node's doubt after it may have lost its newest writes. */
+    public MaintainedPart unsureReplicas() {
+        return unsure;
     }
 
     /** Recovers, replaces and copies those segments of the topics that need it. */
@@ -152,18 +161,22 @@ public final class Replication implements Replicas, MaintainedPart {
         return copier.running();
     }
 
-    /** The followers that lag in an open segment; empty unless this node leads it. */
+    /** The followers that lag in an open segment, if this node leads it or is one of them. */
     public List<Integer> lagging(StoredSegment segment) {
         ReplicaSet set = open.get(segment);
-        return set == null ? List.of() : set.lagging();
+        if (set != null) {
+            return set.lagging();
+        }
+        return unsure.isLagging(segment) ? List.of(self.nodeId()) : List.of();
     }
 
-    /** The open segments of this node in which a follower lags. */
+    /** The open segments for which {@link #lagging} names a follower. */
     public List<StoredSegment> laggingSegments() {
-        return open.entrySet().stream()
-                .filter(led -> !led.getValue().lagging().isEmpty())
-                .map(Map.Entry::getKey)
-                .toList();
+        Stream<StoredSegment> led =
+                open.entrySet().stream()
+                        .filter(one -> !one.getValue().lagging().isEmpty())
+                        .map(Map.Entry::getKey);
+        return Stream.concat(led, unsure.lagging().stream()).toList();
     }
 
     /** The segments of which this node's copy is known to be damaged. */
@@ -176,10 +189,16 @@ public final class Replication implements Replicas, MaintainedPart {
         damaged.replace(segment);
     }
 
-    /** Asks the leader of an open segment to roll it over. */
-    void askToRoll(StoredSegment segment, int leader) {
+    /** Asks the leader of an open segment to roll it over, and completes with whether it agreed. */
+    CompletionStage<Boolean> askToRoll(StoredSegment segment, int leader) {
         StoredTopic topic = segment.topic();
-        metadata.view().node(leader).ifPresent(node -> peers.roll(node, topic.name(), topic.id()));
+        return metadata.view()
+                .node(leader)
+                .map(
+                        node ->
+                                peers.roll(node, topic.name(), topic.id())
+                                        .thenApply(Reply.Ok.class::isInstance))
+                .orElseGet(() -> CompletableFuture.completedStage(false));
     }
 
     /** Answers what other nodes ask about the replicas here. */

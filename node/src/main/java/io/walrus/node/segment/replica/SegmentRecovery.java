@@ -14,22 +14,26 @@ import java.util.Optional;
 /**
  * What the replicas of a segment have, whose leader is gone, and what follows from it. Pure.
  *
- * <p>An entry that was acknowledged is on a quorum, so each sufficient group of answers has one
- * that counts it. A replica that is sealed already was so by another recovery, or by the leader
- * after its last ack: its count is right too, and it takes no more. Several recoveries may have
- * sealed replicas at different counts, and the least is one that all of them have.
+ * <p>A <i>witness</i> is a replica that is sure of where its log ends, and whose entries can all be
+ * read from the replicas that have answered. Any other may have confirmed more than can be found,
+ * so its length is only a lower bound. An acknowledged entry is on the leader and on a quorum, so
+ * the leader or enough other witnesses rule out a longer log. The same holds for the shared cursor.
+ * Without such witnesses, every remaining replica must answer, and the segment ends at the first
+ * entry that none of them can read.
  *
- * <p>A damaged replica may lack entries that it once confirmed, so it does not count towards a
- * sufficient group. If no such group is left, the segment ends at the first entry that no replica
- * can read.
+ * <p>A replica that is sealed already was so by another recovery, or by the leader after its last
+ * ack: its count is right too, and it takes no more. Several recoveries may have sealed replicas at
+ * different counts, and the least is one that all of them have.
  */
 public record SegmentRecovery(long count, Replica source, CursorPosition cursor) {
 
     /**
      * What one replica has, on disk; it takes nothing more from the leader.
      *
-     * @param damage the offsets that it knows to be unreadable; absent if its copy is not damaged
-     * @param isCursorDamaged whether it may have confirmed a later cursor than it reports
+     * @param damage the offsets that it knows to be unreadable; absent if its copy is whole, which
+     *     requires a sure end
+     * @param isEndSure whether it has never confirmed more entries than it reports
+     * @param isCursorSure whether it has never confirmed a later cursor than it reports
      */
     public record Answer(
             Replica replica,
@@ -37,7 +41,13 @@ public record SegmentRecovery(long count, Replica source, CursorPosition cursor)
             boolean isSealed,
             CursorPosition cursor,
             Optional<List<Long>> damage,
-            boolean isCursorDamaged) {
+            boolean isEndSure,
+            boolean isCursorSure) {
+
+        /** Earlier releases know only damage, and distrust an unsure replica that reports it. */
+        public Answer {
+            damage = isEndSure ? damage : Optional.of(damage.orElse(List.of()));
+        }
 
         boolean isHealthy() {
             return damage.isEmpty();
@@ -58,8 +68,11 @@ public record SegmentRecovery(long count, Replica source, CursorPosition cursor)
                             .put("isSealed", isSealed)
                             .put("cursorSegment", cursor.segment())
                             .put("cursorOffset", cursor.offset());
-            damage.ifPresent(offsets -> json.put("damaged", new JsonArray(offsets)));
-            if (isCursorDamaged) {
+            damage.ifPresent(
+                    offsets ->
+                            json.put("damaged", new JsonArray(offsets))
+                                    .put("isEndSure", isEndSure));
+            if (!isCursorSure) {
                 json.put("isCursorDamaged", true);
             }
             return json;
@@ -79,7 +92,8 @@ public record SegmentRecovery(long count, Replica source, CursorPosition cursor)
                                             offsets.stream()
                                                     .map(offset -> ((Number) offset).longValue())
                                                     .toList()),
-                    told.getBoolean("isCursorDamaged", false));
+                    told.getBoolean("isEndSure", !told.containsKey("damaged")),
+                    !told.getBoolean("isCursorDamaged", false));
         }
     }
 
@@ -91,24 +105,30 @@ public record SegmentRecovery(long count, Replica source, CursorPosition cursor)
      */
     static boolean isSufficient(
             SegmentMetadata segment, Collection<Integer> holders, Collection<Answer> answers) {
-        if (answers.size() < Math.min(segment.answersNeeded(), holders.size())) {
-            return false;
+        if (!answers.isEmpty() && nodesOf(answers).containsAll(holders)) {
+            return true;
         }
-        return witnesses(answers).size() >= segment.answersNeeded()
-                || !answers.isEmpty()
-                        && answers.stream()
-                                .map(answer -> answer.replica().node())
-                                .toList()
-                                .containsAll(holders);
+        // Even beside the leader, enough must answer to meet the replicas of an earlier seal.
+        return answers.size() >= segment.answersNeeded()
+                && hasAllEntries(segment, answers)
+                && segment.isWholeAt(
+                        nodesOf(answers.stream().filter(Answer::isCursorSure).toList()));
     }
 
-    /** The answers that can vouch for both the entries and the cursor. */
+    /** Whether the answers rule out an acknowledged entry that they cannot supply. */
+    static boolean hasAllEntries(SegmentMetadata segment, Collection<Answer> answers) {
+        return segment.isWholeAt(nodesOf(witnesses(answers)));
+    }
+
     static List<Answer> witnesses(Collection<Answer> answers) {
-        return healthy(answers).stream().filter(answer -> !answer.isCursorDamaged()).toList();
+        long readable = firstUnreadable(answers);
+        return answers.stream()
+                .filter(answer -> answer.isEndSure() && answer.count() <= readable)
+                .toList();
     }
 
-    static List<Answer> healthy(Collection<Answer> answers) {
-        return answers.stream().filter(Answer::isHealthy).toList();
+    static List<Integer> nodesOf(Collection<Answer> answers) {
+        return answers.stream().map(answer -> answer.replica().node()).sorted().toList();
     }
 
     /**
@@ -116,7 +136,7 @@ public record SegmentRecovery(long count, Replica source, CursorPosition cursor)
      * @param answersNeeded how many healthy replicas together have every acknowledged entry
      */
     static SegmentRecovery from(Collection<Answer> answers, int answersNeeded) {
-        List<Answer> healthy = healthy(answers);
+        List<Answer> healthy = answers.stream().filter(Answer::isHealthy).toList();
         Collection<Answer> sources = healthy.size() >= answersNeeded ? healthy : answers;
         Answer longest =
                 sources.stream()

@@ -12,9 +12,10 @@
  * that fact on disk, in its Raft log. A restarted node serves requests only after it has seen its
  * own registration, which comes later in that log. A failover therefore has no second file to sync.
  *
- * <p>A damaged replica must not look like a short one. If a replica reports five entries, a
- * recovery concludes that it never helped to acknowledge a sixth. A damaged replica therefore
- * reports its damage, and keeps a marker in its log while its copy is being replaced.
+ * <p>A replica that has lost entries must not look like a short one. If a replica reports five
+ * entries, a recovery concludes that it never helped to acknowledge a sixth. A replica therefore
+ * reports its damage, and whether it is unsure of its end. It is unsure while its damaged copy is
+ * being replaced, and after it may have lost its newest writes ({@code UnsureReplicas}).
  *
  * <p>This package is internal and can change in any release.
  */

@@ -9,6 +9,7 @@ import io.walrus.node.storage.engine.HoleException;
 import io.walrus.node.storage.engine.SegmentLog;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.engine.StorageFailures;
+import io.walrus.node.storage.engine.UnsureSegments;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
@@ -46,6 +47,7 @@ public final class ReplicaStore {
     private final Executor workers;
     private final CursorLogs cursors;
     private final DamageRecord damage;
+    private final UnsureSegments unsure;
     private final SealedProducers producers;
     private final SharedSeals seals;
     private final BatchSavings savings;
@@ -68,6 +70,7 @@ public final class ReplicaStore {
             SegmentLog log,
             PackedSegments packed,
             DamageRecord damage,
+            UnsureSegments unsure,
             Executor workers,
             CursorLogs cursors,
             ProducerMemory producerMemory,
@@ -75,6 +78,7 @@ public final class ReplicaStore {
         this.cursors = cursors;
         this.producerMemory = producerMemory;
         this.damage = damage;
+        this.unsure = unsure;
         this.packed = packed;
         this.whenDamaged = whenDamaged;
         this.wal = wal;
@@ -279,6 +283,16 @@ public final class ReplicaStore {
     /** Whether this copy has unreadable entries, or may lack entries that it once confirmed. */
     public boolean isDamaged(StoredSegment segment) {
         return damage.isDamaged(segment);
+    }
+
+    /** The segments of which this node may have lost its newest writes. */
+    public UnsureSegments unsure() {
+        return unsure;
+    }
+
+    /** See {@link DamageRecord#hidesEnd}. May block. */
+    public boolean damageHidesEnd(StoredSegment segment) {
+        return damage.hidesEnd(segment);
     }
 
     /** Whether the topic's cursor may be behind one that this node confirmed. May block. */

@@ -5,6 +5,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -33,11 +34,14 @@ public final class DamageRecord {
     private final Wal wal;
     private final Map<StoredSegment, SortedSet<Long>> offsets = new ConcurrentHashMap<>();
 
+    /** The last damaged offset that recovery found in a segment, which may have hidden its end. */
+    private final Map<StoredSegment, Long> lastAtOpening = new ConcurrentHashMap<>();
+
     public DamageRecord(Wal wal) {
         this.wal = wal;
         for (RecoveryReport.Damage damage : wal.recovery().damages()) {
             SegmentStreams.writtenIn(damage.topic())
-                    .ifPresent(segment -> add(segment, damage.offset()));
+                    .ifPresent(segment -> addAtOpening(segment, damage.offset()));
         }
         for (String stream : wal.topics()) {
             SegmentStreams.replacedBy(stream)
@@ -46,6 +50,11 @@ public final class DamageRecord {
                                     offsets.computeIfAbsent(
                                             segment, first -> new ConcurrentSkipListSet<>()));
         }
+    }
+
+    private void addAtOpening(StoredSegment segment, long offset) {
+        add(segment, offset);
+        lastAtOpening.merge(segment, offset < 0 ? Long.MAX_VALUE : offset, Math::max);
     }
 
     public void add(StoredSegment segment, long offset) {
@@ -59,6 +68,25 @@ public final class DamageRecord {
     /** Whether the copy has unreadable entries, or may lack entries that it once confirmed. */
     public boolean isDamaged(StoredSegment segment) {
         return offsets.containsKey(segment);
+    }
+
+    /**
+     * Whether the copy may once have had more entries than it has now, readable or not. Damage that
+     * a readable last entry follows does not mean that. May block.
+     */
+    public boolean hidesEnd(StoredSegment segment) {
+        Long last = lastAtOpening.get(segment);
+        return isMarked(segment) || (last != null && !hasReadableEndAfter(segment, last));
+    }
+
+    private boolean hasReadableEndAfter(StoredSegment segment, long offset) {
+        String stream = SegmentStreams.streamOf(segment);
+        long end = HeldStreams.measure(wal, stream, wal::endOffset);
+        try {
+            return offset < end - 1 && !wal.readAt(stream, end - 1, 1).isEmpty();
+        } catch (WalException unreadable) {
+            return false;
+        }
     }
 
     /** The unreadable offsets that are known, in order. */
@@ -98,12 +126,14 @@ public final class DamageRecord {
             wal.delete(SegmentStreams.markerOf(segment));
         }
         offsets.remove(segment);
+        lastAtOpening.remove(segment);
     }
 
     /** A packed stream has taken the place of the one in which damage may have been found. */
     public void replaced(StoredSegment segment) {
         if (!isMarked(segment)) {
             offsets.remove(segment);
+            lastAtOpening.remove(segment);
         }
     }
 

@@ -2,19 +2,22 @@ package io.walrus.node.storage.engine;
 
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.task.OutOfMemory;
-import io.walrus.wal.WalObserver;
+import io.walrus.wal.health.LossMark;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** Forwards events of the log engine to the store's observer and disk watch, and counts bytes. */
-public final class ObservedEngine implements WalObserver {
+public final class ObservedEngine implements LossMark.Observer {
 
     private final StorageObserver observer;
     private final DiskWatch disk;
     private final Optional<SyncTimes> syncs;
     private final LongConsumer writtenBytes;
     private final LongAdder appendedBytes = new LongAdder();
+    private volatile @Nullable LossMark lossMark;
 
     /**
      * @param syncs empty if appends do not wait for syncs, so that their duration does not matter
@@ -28,6 +31,16 @@ public final class ObservedEngine implements WalObserver {
         this.syncs = syncs;
         this.observer = observer;
         this.writtenBytes = writtenBytes;
+    }
+
+    @Override
+    public void opened(LossMark mark) {
+        lossMark = mark;
+    }
+
+    /** Whether the log may have lost acknowledged writes; available once it is open. */
+    public LossMark lossMark() {
+        return Objects.requireNonNull(lossMark, "the log has not been opened with this observer");
     }
 
     @Override

@@ -33,6 +33,7 @@ public final class SegmentStreams {
     /** The stream with the progress of the node's scrub. It belongs to no topic. */
     public static final String SCRUB = "s.scrub";
 
+    private static final String UNSURE_PREFIX = "s.unsure.";
     private static final String PACKED_PREFIX = "p.";
     private static final String DESCRIPTION_PREFIX = "d.";
     private static final String MARKER_PREFIX = "r.";
@@ -76,6 +77,18 @@ public final class SegmentStreams {
         int dot = stream.lastIndexOf('.');
         return stream.startsWith(KEYS_PREFIX) && dot > 2
                 ? topicIn(stream.substring(2, dot))
+                : Optional.empty();
+    }
+
+    /** A list of the segments whose end this node is unsure of. It belongs to no topic. */
+    public static String unsureListOf(long number) {
+        return UNSURE_PREFIX + number;
+    }
+
+    /** The number of the list of unsure segments that a stream holds. */
+    public static Optional<Long> unsureListIn(String stream) {
+        return stream.startsWith(UNSURE_PREFIX)
+                ? Optional.of(Long.parseLong(stream.substring(UNSURE_PREFIX.length())))
                 : Optional.empty();
     }
 

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Replica;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
 import io.walrus.node.segment.replica.SegmentRecovery.Answer;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** Which count follows from what the replicas of a segment without a leader have. */
@@ -73,6 +76,89 @@ final class SegmentRecoveryTest {
                 .isEqualTo(7);
     }
 
+    @Test
+    void unsureReplicaRulesOutNoLongerLog() {
+        assertThat(isSufficient(unsure(2, 0), answer(3, 0, false, 0))).isFalse();
+        assertThat(isSufficient(unsure(1, 0), answer(3, 0, false, 0))).isFalse();
+        assertThat(isSufficient(answer(2, 0, false, 0), answer(3, 0, false, 0))).isTrue();
+        assertThat(isSufficient(unsure(1, 0), unsure(2, 0), unsure(3, 0))).isTrue();
+    }
+
+    @Test
+    void sureLeaderRulesOutALongerLogOnceEnoughHaveAnswered() {
+        assertThat(isSufficient(answer(1, 5, false, 0))).isFalse();
+        assertThat(isSufficient(answer(1, 5, false, 0), unsure(2, 0))).isTrue();
+    }
+
+    @Test
+    void damagedReplicaWithASureEndIsAWitnessIfAnotherCanFillItsGap() {
+        assertThat(isSufficient(damaged(2, 12, 3), answer(3, 5, false, 0))).isTrue();
+        assertThat(isSufficient(damaged(2, 12, 7), answer(3, 5, false, 0))).isFalse();
+    }
+
+    @Test
+    void unsureCursorRulesOutNoLaterOne() {
+        var cursor =
+                new Answer(
+                        new Replica(2, "s2"),
+                        5,
+                        false,
+                        CursorPosition.START,
+                        Optional.empty(),
+                        true,
+                        false);
+        assertThat(isSufficient(cursor, answer(3, 5, false, 0))).isFalse();
+        assertThat(isSufficient(cursor, answer(1, 5, false, 0))).isTrue();
+    }
+
+    @Test
+    void unsureReplicaLooksDamagedToAnEarlierRelease() {
+        Answer unsure = unsure(2, 4);
+
+        assertThat(unsure.toJson().getJsonArray("damaged")).isEmpty();
+        assertThat(Answer.of(unsure.replica(), unsure.toJson().encode())).isEqualTo(unsure);
+    }
+
+    @Test
+    void damagedReplicaOfAnEarlierReleaseIsUnsureOfItsEnd() {
+        Answer damaged = damaged(2, 12, 3);
+        var json = damaged.toJson();
+        assertThat(Answer.of(damaged.replica(), json.encode())).isEqualTo(damaged);
+
+        json.remove("isEndSure");
+
+        assertThat(Answer.of(damaged.replica(), json.encode()).isEndSure()).isFalse();
+    }
+
+    /** Node 1 has led the segment, and all three replicas are members. */
+    private static boolean isSufficient(Answer... answers) {
+        List<Integer> nodes = List.of(1, 2, 3);
+        var segment =
+                new SegmentMetadata(
+                        1,
+                        OptionalLong.of(0),
+                        SegmentState.SEALING,
+                        2,
+                        1,
+                        "s1",
+                        1,
+                        nodes,
+                        OptionalLong.empty(),
+                        List.of("s1", "s2", "s3"));
+        return SegmentRecovery.isSufficient(segment, nodes, List.of(answers));
+    }
+
+    private static Answer unsure(int node, long count) {
+        return new Answer(
+                new Replica(node, "s" + node),
+                count,
+                false,
+                CursorPosition.START,
+                Optional.empty(),
+                false,
+                false);
+    }
+
     private static Answer damaged(int node, long count, long offset) {
         return new Answer(
                 new Replica(node, "s" + node),
@@ -80,7 +166,8 @@ final class SegmentRecoveryTest {
                 false,
                 CursorPosition.START,
                 Optional.of(List.of(offset)),
-                false);
+                true,
+                true);
     }
 
     @Test
@@ -97,7 +184,8 @@ final class SegmentRecoveryTest {
                                 true,
                                 new CursorPosition(2, 6),
                                 Optional.empty(),
-                                false));
+                                true,
+                                true));
     }
 
     private static Answer answer(int node, long count, boolean isSealed, long cursor) {
@@ -107,6 +195,7 @@ final class SegmentRecoveryTest {
                 isSealed,
                 new CursorPosition(1, cursor),
                 Optional.empty(),
-                false);
+                true,
+                true);
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.metadata.CursorPosition;
 import io.walrus.node.storage.engine.DamageRecord;
+import io.walrus.node.storage.engine.UnsureSegments;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
@@ -17,6 +18,7 @@ import io.walrus.wal.Entry;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalOptions;
+import io.walrus.wal.health.LossMark;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -40,11 +42,13 @@ final class ReplicaWriterTest {
     @TempDir private Path dir;
     private final ManualScheduler scheduler = new ManualScheduler();
     private Wal wal;
+    private LossMark mark;
     private ReplicaStore replicas;
 
     @BeforeEach
     void open() {
-        wal = Wal.open(WalOptions.in(dir).fsync(FsyncPolicy.none()));
+        LossMark.Observer observer = opened -> mark = opened;
+        wal = Wal.open(WalOptions.in(dir).fsync(FsyncPolicy.none()).observer(observer));
         replicas = replicasOn(wal, Runnable::run, new CursorLogs(wal, Runnable::run));
     }
 
@@ -58,6 +62,7 @@ final class ReplicaWriterTest {
                 new StoredLog(log, packed),
                 packed,
                 damage,
+                new UnsureSegments(log, mark),
                 workers,
                 cursors,
                 new ProducerMemory(),
