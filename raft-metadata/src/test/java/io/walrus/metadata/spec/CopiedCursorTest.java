@@ -13,7 +13,7 @@ class CopiedCursorTest extends RulesTest {
 
     @Override
     int statesMin() {
-        return 10_000;
+        return 60_000;
     }
 
     @Override

@@ -13,7 +13,7 @@ class CopiesTest extends RulesTest {
 
     @Override
     int statesMin() {
-        return 5_000;
+        return 30_000;
     }
 
     @Override

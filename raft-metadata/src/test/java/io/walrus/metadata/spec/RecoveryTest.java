@@ -13,7 +13,7 @@ class RecoveryTest extends RulesTest {
 
     @Override
     int statesMin() {
-        return 50_000;
+        return 100_000;
     }
 
     /** Without a lost disk, since each missing rule breaks its promise there too. */
