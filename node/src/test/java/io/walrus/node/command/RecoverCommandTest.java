@@ -78,20 +78,25 @@ class RecoverCommandTest {
             assertThat(recover(root, NO_TERMINAL, "--yes")).isEqualTo(1);
             assertThat(output).contains("is in use");
         }
-        // A node that starts would cut this torn write off.
+        // A node that starts would erase these bytes, and mark its log.
         Path raftLog = root.resolve("metadata/log/000000000001.log");
-        Files.writeString(raftLog, "torn", StandardOpenOption.APPEND);
+        Files.writeString(raftLog, "damage", StandardOpenOption.APPEND);
         Map<Path, Integer> before = Folders.hashes(root);
 
         assertThat(recover(root, NO_TERMINAL, "--dry-run", "--yes")).isZero();
         assertThat(output).contains("topic t: segment 1", "create topic: topic t");
+        assertThat(output).contains("may lack changes", raftLog + " is damaged from byte");
         assertThat(recover(root, NO_TERMINAL)).isEqualTo(2);
         assertThat(recover(root, "no\n")).isEqualTo(1);
         assertThat(Folders.hashes(root)).isEqualTo(before);
 
+        // An earlier start has found a loss. The recovered cluster has nobody to catch up with.
+        Files.writeString(root.resolve("metadata/unsure"), "an earlier finding");
+        assertThat(recover(root, "yes\n")).as(output).isZero();
+        assertThat(output).contains("may lack changes", "an earlier finding");
         // The second recovery reads the snapshot that the first one wrote.
         assertThat(recover(root, "yes\n")).as(output).isZero();
-        assertThat(recover(root, "yes\n")).as(output).isZero();
+        assertThat(output).doesNotContain("may lack changes");
         assertThat(root.resolve("metadata/set-aside/1/log/000000000001.log")).exists();
         try (NodeFixture node = NodeFixture.start(root);
                 RawClient client = node.connect()) {

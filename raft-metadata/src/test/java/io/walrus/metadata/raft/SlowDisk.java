@@ -6,15 +6,15 @@ import com.alipay.sofa.jraft.entity.codec.LogEntryCodecFactory;
 import com.alipay.sofa.jraft.entity.codec.LogEntryDecoder;
 import com.alipay.sofa.jraft.entity.codec.LogEntryEncoder;
 import com.alipay.sofa.jraft.entity.codec.v2.LogEntryV2CodecFactory;
-import io.walrus.metadata.raft.storage.DurableFile;
 import io.walrus.metadata.raft.storage.FileLogStorage;
 import io.walrus.metadata.raft.storage.FileVoteStorage;
+import io.walrus.metadata.raft.storage.LocalDisk;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 
 /** Delays a member's writes. It uses reflection because no option replaces a member's disk. */
-final class SlowDisk implements FileVoteStorage.Replacement, LogEntryCodecFactory {
+final class SlowDisk extends LocalDisk implements LogEntryCodecFactory {
     private final long millis;
 
     private SlowDisk(long millis) {
@@ -27,7 +27,7 @@ final class SlowDisk implements FileVoteStorage.Replacement, LogEntryCodecFactor
                 node.getOptions()
                         .getServiceFactory()
                         .createRaftMetaStorage("", node.getRaftOptions());
-        field(FileVoteStorage.class, "replacement").set(votes, new SlowDisk(millis));
+        field(FileVoteStorage.class, "disk").set(votes, new SlowDisk(millis));
     }
 
     static void delayEntries(RaftMetadata member, long millis) throws ReflectiveOperationException {
@@ -56,7 +56,13 @@ final class SlowDisk implements FileVoteStorage.Replacement, LogEntryCodecFactor
     @Override
     public void replace(Path file, byte[] content) throws IOException {
         pause();
-        DurableFile.replace(file, content);
+        super.replace(file, content);
+    }
+
+    @Override
+    public void overwrite(Path file, byte[] content) throws IOException {
+        pause();
+        super.overwrite(file, content);
     }
 
     @Override

@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataCommand.FoundCluster;
-import io.walrus.metadata.raft.storage.DurableFile;
 import io.walrus.metadata.raft.storage.FileVoteStorage;
+import io.walrus.metadata.raft.storage.LocalDisk;
 import io.walrus.metadata.raft.storage.MemberDirectory;
 import io.walrus.metadata.raft.storage.StateFile;
 import io.walrus.metadata.raft.storage.StoreIdentity;
@@ -67,6 +67,20 @@ final class SmallFilesTest {
     }
 
     @Test
+    void emptyOrShortenedVoteIsRefused() throws IOException {
+        FileVoteStorage votes = votes();
+        votes.init(null);
+        votes.setTermAndVotedFor(17, PeerId.parsePeer("127.0.0.1:6001"));
+        String line = Files.readString(directory.resolve("vote")).strip();
+
+        for (int length = 0; length < line.length(); length++) {
+            Files.writeString(directory.resolve("vote"), line.substring(0, length));
+            assertThat(votes().init(null)).as("%s bytes", length).isFalse();
+        }
+        assertThat(failures.get(0)).hasMessageContaining("Do not restore an older copy");
+    }
+
+    @Test
     void voteThatCannotBeWrittenIsNoVote() throws IOException {
         FileVoteStorage votes = votes();
         votes.init(null);
@@ -84,12 +98,15 @@ final class SmallFilesTest {
         FileVoteStorage votes =
                 new FileVoteStorage(
                         directory.resolve("vote"),
-                        (file, content) -> {
-                            tried.add(Files.exists(reserve) ? "full" : "room");
-                            if (Files.exists(reserve)) {
-                                throw new IOException("No space left on device");
+                        new LocalDisk() {
+                            @Override
+                            public void replace(Path file, byte[] content) throws IOException {
+                                tried.add(Files.exists(reserve) ? "full" : "room");
+                                if (Files.exists(reserve)) {
+                                    throw new IOException("No space left on device");
+                                }
+                                super.replace(file, content);
                             }
-                            DurableFile.replace(file, content);
                         },
                         failures::add);
         assertThat(votes.init(null)).isTrue();
@@ -108,9 +125,12 @@ final class SmallFilesTest {
         FileVoteStorage votes =
                 new FileVoteStorage(
                         directory.resolve("vote"),
-                        (file, content) -> {
-                            tries.countDown();
-                            throw new IOException("No space left on device");
+                        new LocalDisk() {
+                            @Override
+                            public void replace(Path file, byte[] content) throws IOException {
+                                tries.countDown();
+                                throw new IOException("No space left on device");
+                            }
                         },
                         failures::add);
         votes.init(null);

@@ -54,6 +54,7 @@ public final class RecoverySummary {
         plan.recovered().tiering().ifPresent(summary::objects);
         summary.level(plan.recovered().featureLevel());
         summary.metadata(recovery.stored());
+        recovery.stored().doubt().ifPresent(summary::doubt);
         return String.join(System.lineSeparator(), summary.lines) + System.lineSeparator();
     }
 
@@ -124,6 +125,14 @@ public final class RecoverySummary {
                                 + " and are kept:")
                         .formatted(stored.lastIndex()),
                 changes.subList(Math.max(0, changes.size() - LAST_CHANGES), changes.size()));
+    }
+
+    private void doubt(String found) {
+        section(
+                "This node's Raft log may lack changes that the node had acknowledged:",
+                List.of(
+                        found + ".",
+                        "Those changes are lost too. If another node's directory has survived, consider recovering that one."));
     }
 
     private String describe(MetadataCommand command) {

@@ -105,8 +105,8 @@ public final class StartChecks {
                     directory.path()
                             + " was a member of cluster "
                             + identity.clusterId()
-                            + ", but its log or vote is missing. Restore it, or empty the"
-                            + " directory and join with a new store id");
+                            + ", but its log or vote is missing. "
+                            + MemberDirectory.REMEDY);
         }
         return known;
     }

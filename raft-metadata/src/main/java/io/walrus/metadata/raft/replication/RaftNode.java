@@ -116,7 +116,7 @@ public final class RaftNode {
     public void start() {
         // The library cannot be stopped again when its log fails to open, and says of no part why:
         // so that is tried before it starts.
-        log.check();
+        votes.requireTerm(log.check());
         snapshots.check();
         NodeManager.getInstance().addAddress(self.getEndpoint());
         String group = GROUP_PREFIX + identity.clusterId();

@@ -7,7 +7,6 @@ import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
@@ -27,11 +26,7 @@ public final class DurableFile {
      * returns.
      */
     public static void replace(Path file, byte[] content) throws IOException {
-        Path fresh = file.resolveSibling(file.getFileName() + ".new");
-        write(fresh, content);
-        Files.move(
-                fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        forceDirectory(file.toAbsolutePath().getParent());
+        new LocalDisk().replace(file, content);
     }
 
     /** Writes and forces the content; whoever needs the name to be durable forces the directory. */
@@ -101,9 +96,8 @@ public final class DurableFile {
     }
 
     /** Writes at the file's position; the bytes are durable when this method returns. */
-    static void writeDurably(RandomAccessFile file, Path path, byte[] bytes, int length)
-            throws IOException {
-        file.write(bytes, 0, length);
+    static void writeDurably(RandomAccessFile file, Path path, byte[] bytes) throws IOException {
+        file.write(bytes);
         if (!IS_LINUX) {
             force(file, path);
         }

@@ -7,23 +7,26 @@ import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.codec.LogEntryCodecFactory;
+import com.alipay.sofa.jraft.entity.codec.v2.LogEntryV2CodecFactory;
 import com.alipay.sofa.jraft.option.LogStorageOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import io.walrus.metadata.raft.MetadataStartException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * The replicated log on disk: a chain of files, each batch forced before it counts.
+ *
+ * <p>Opening erases a torn last frame, which was never acknowledged. If the end of the log is
+ * damaged or missing, it sets the {@link UnsureMark} first. It refuses a log with damage anywhere
+ * else.
  *
  * <p>Thread-safe: one lock guards the index and the files; the library writes from one thread and
  * reads from several. Blocking. A failed write or force is final: nothing is accepted after it,
@@ -32,12 +35,14 @@ import java.util.stream.Stream;
  */
 public final class FileLogStorage implements LogStorage {
     private static final System.Logger LOG = System.getLogger(FileLogStorage.class.getName());
+    private static final String FILE_NAME = "\\d{12}\\.log";
 
     private final Path directory;
     private final long fileBytesMax;
-    private final FileAllocator allocator;
+    private final RaftDisk disk;
     private final Consumer<Throwable> onFailure;
     private final UnsureMark unsure;
+    private final SyncedEnd syncedEnd;
 
     private final Object lock = new Object();
     private final Deque<LogFile> files = new ArrayDeque<>();
@@ -48,7 +53,7 @@ public final class FileLogStorage implements LogStorage {
     private boolean hasGivenUp;
     private boolean isReadOnly;
     private boolean wasDiskFull;
-    private LogEntryCodecFactory codec;
+    private LogEntryCodecFactory codec = LogEntryV2CodecFactory.getInstance();
 
     /** A write waits for room on the disk; readable without the lock. */
     private volatile boolean waitsForRoom;
@@ -60,19 +65,17 @@ public final class FileLogStorage implements LogStorage {
     private record Place(LogFile file, LogFormat.Entry entry) {}
 
     public FileLogStorage(Path directory, long fileBytesMax, Consumer<Throwable> onFailure) {
-        this(directory, fileBytesMax, FileAllocator.ZEROS, onFailure);
+        this(directory, fileBytesMax, new LocalDisk(), onFailure);
     }
 
     public FileLogStorage(
-            Path directory,
-            long fileBytesMax,
-            FileAllocator allocator,
-            Consumer<Throwable> onFailure) {
+            Path directory, long fileBytesMax, RaftDisk disk, Consumer<Throwable> onFailure) {
         this.directory = directory;
         this.fileBytesMax = fileBytesMax;
-        this.allocator = allocator;
+        this.disk = disk;
         this.onFailure = onFailure;
-        this.unsure = new UnsureMark(directory.resolveSibling(""));
+        this.unsure = new UnsureMark(disk, directory.resolveSibling(""));
+        this.syncedEnd = new SyncedEnd(disk, directory.resolveSibling(""));
     }
 
     /** Returns the mark that this log sets when it may have lost acknowledged entries. */
@@ -80,30 +83,45 @@ public final class FileLogStorage implements LogStorage {
         return unsure;
     }
 
-    /** Returns all entries of a log that is not open, and leaves its files as they are. */
-    static List<LogEntry> read(Path directory, LogEntryCodecFactory codec) throws IOException {
+    /**
+     * @param doubt why the log may lack entries that were acknowledged
+     */
+    record Contents(List<LogEntry> entries, Optional<String> doubt) {}
+
+    /** Reads a log that is not open, and leaves its files as they are. */
+    static Contents read(Path directory) throws IOException {
         FileLogStorage log = new FileLogStorage(directory, 0, failure -> {});
         log.isReadOnly = true;
-        log.codec = codec;
         try {
-            log.openFiles();
+            log.readFiles();
             List<LogEntry> entries = new ArrayList<>();
             for (Place place : log.places) {
                 entries.add(log.decode(place));
             }
-            return entries;
+            return new Contents(
+                    entries,
+                    log.unsure.reason().isPresent() ? log.unsure.reason() : log.findLoss());
         } finally {
             log.closeQuietly();
         }
     }
 
-    /** Opens and closes the log once: throws what is wrong with it. Blocking. */
-    public void check() {
+    /**
+     * Opens and closes the log once: throws what is wrong with it. Blocking.
+     *
+     * @return the term of the last entry, or 0 if there is none
+     */
+    public long check() {
         synchronized (lock) {
             try {
-                PrivateDirectory.create(directory);
                 openFiles();
+                unsure.reason().ifPresent(FileLogStorage::warnOfLoss);
+                return places.isEmpty()
+                        ? 0
+                        : decode(places.get(places.size() - 1)).getId().getTerm();
             } catch (IOException e) {
+                // Closing must not touch a log that was refused.
+                failure = e;
                 throw new MetadataStartException("cannot open the Raft log: " + e.getMessage(), e);
             } finally {
                 closeQuietly();
@@ -112,12 +130,18 @@ public final class FileLogStorage implements LogStorage {
         }
     }
 
+    private static void warnOfLoss(String found) {
+        LOG.log(
+                System.Logger.Level.WARNING,
+                "The Raft log may lack entries that this member has acknowledged: {0}",
+                found);
+    }
+
     @Override
     public boolean init(LogStorageOptions options) {
         synchronized (lock) {
             codec = options.getLogEntryCodecFactory();
             try {
-                PrivateDirectory.create(directory);
                 openFiles();
                 loadConfigurations(options.getConfigurationManager());
                 storedIndex = nextIndex() - 1;
@@ -292,6 +316,7 @@ public final class FileLogStorage implements LogStorage {
             }
             LogFile file = files.getLast();
             replay(file, file.append(frame));
+            syncedEnd.advance(file);
             storedIndex = nextIndex() - 1;
             return true;
         } catch (IOException | RuntimeException e) {
@@ -304,11 +329,14 @@ public final class FileLogStorage implements LogStorage {
         if (files.getLast().endPosition() >= fileBytesMax) {
             startFile();
         }
-        files.getLast().preallocate(frameBytes, allocator);
+        LogFile newest = files.getLast();
+        if (newest.preallocate(frameBytes)) {
+            syncedEnd.store(newest, newest.length());
+        }
     }
 
     private void startFile() throws IOException {
-        LogFile fresh = LogFile.create(directory, files.getLast().number + 1, nextIndex());
+        LogFile fresh = LogFile.create(disk, directory, files.getLast().number + 1, nextIndex());
         files.getLast().trim();
         files.addLast(fresh);
     }
@@ -389,12 +417,15 @@ public final class FileLogStorage implements LogStorage {
     /** Deletes oldest files first, so that what is left is always a chain. */
     private boolean deleteFilesBefore(long firstIndexKept) {
         try {
-            boolean deleted = false;
             while (files.size() > 1 && files.getFirst().lastIndexEver < firstIndexKept) {
-                files.removeFirst().delete();
-                deleted = true;
+                LogFile oldest = files.removeFirst();
+                oldest.close();
+                disk.delete(oldest.path);
+                if (!whenThereIsRoom(() -> disk.sync(directory))) {
+                    return false;
+                }
             }
-            return !deleted || whenThereIsRoom(() -> DurableFile.forceDirectory(directory));
+            return true;
         } catch (IOException e) {
             fail("delete old Raft log files", e);
             return false;
@@ -402,31 +433,73 @@ public final class FileLogStorage implements LogStorage {
     }
 
     private void openFiles() throws IOException {
+        disk.createDirectory(directory);
+        readFiles();
+        if (files.isEmpty()) {
+            List<Path> headerless = filesNamed(FILE_NAME);
+            long number = headerless.isEmpty() ? 1 : numberOf(headerless.get(0));
+            files.addLast(LogFile.create(disk, directory, number, nextIndex()));
+        }
+        LogFile newest = files.getLast();
+        // A killed process may have written the newest file, the mark or their names without a
+        // sync.
+        disk.sync(newest.path);
+        disk.sync(directory);
+        disk.sync(directory.resolveSibling(""));
+
+        // The mark must be durable before the evidence of a loss is overwritten.
+        Optional<String> loss = findLoss();
+        if (loss.isPresent()) {
+            unsure.set(loss.get());
+        }
+        eraseBadTails(loss.isPresent());
+        syncedEnd.store(newest, newest.length());
+    }
+
+    private void readFiles() throws IOException {
         unsure.load();
         files.clear();
         places.clear();
         firstIndex = 1;
-        List<Path> found = filesNamed("\\d{12}\\.log");
+        List<Path> found = filesNamed(FILE_NAME);
         for (Path path : found) {
             openFile(path, path.equals(found.get(found.size() - 1)));
         }
         adoptLocalizedFiles();
-        if (files.isEmpty() && !isReadOnly) {
-            long number = found.isEmpty() ? 1 : numberOf(found.get(found.size() - 1));
-            files.addLast(LogFile.create(directory, number, nextIndex()));
-        } else if (!isReadOnly) {
-            // A killed process may have created or written the newest file without syncing it.
-            DurableFile.force(files.getLast().path);
-            DurableFile.forceDirectory(directory);
+        if (files.isEmpty() && syncedEnd.hadFrames()) {
+            throw new LogDamagedException(
+                    directory, 0, "the log had entries, but none of its files is left");
+        }
+    }
+
+    /** Returns why the log, as it was read, may lack frames that were acknowledged. */
+    private Optional<String> findLoss() throws IOException {
+        Optional<String> damage =
+                files.stream().flatMap(file -> file.damagedTail().stream()).findFirst();
+        return damage.isPresent() || files.isEmpty() ? damage : syncedEnd.findLoss(files.getLast());
+    }
+
+    private void eraseBadTails(boolean isDamage) throws IOException {
+        for (LogFile file : files) {
+            int bytes = file.eraseBadTail();
+            if (bytes > 0) {
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        isDamage
+                                ? "Removed {0} damaged bytes at byte {1} of {2}"
+                                : "Removed a torn write of {0} bytes at byte {1} of {2}",
+                        bytes,
+                        file.endPosition(),
+                        file.path);
+            }
         }
     }
 
     private List<Path> filesNamed(String pattern) throws IOException {
-        try (Stream<Path> listed = Files.list(directory)) {
-            return listed.filter(path -> path.getFileName().toString().matches(pattern))
-                    .sorted()
-                    .toList();
-        }
+        return disk.list(directory).stream()
+                .filter(path -> path.getFileName().toString().matches(pattern))
+                .sorted()
+                .toList();
     }
 
     /**
@@ -440,8 +513,9 @@ public final class FileLogStorage implements LogStorage {
             }
             Path adopted = path;
             if (!isReadOnly) {
-                adopted = Files.move(path, LogFile.pathOf(directory, numberOf(path)));
-                DurableFile.forceDirectory(directory);
+                adopted = LogFile.pathOf(directory, numberOf(path));
+                disk.rename(path, adopted);
+                disk.sync(directory);
             }
             openFile(adopted, true);
         }
@@ -449,11 +523,11 @@ public final class FileLogStorage implements LogStorage {
 
     private boolean continuesLog(Path path) throws IOException {
         long number = numberOf(path);
-        try (InputStream file = Files.newInputStream(path)) {
-            ByteBuffer header = ByteBuffer.wrap(file.readNBytes(LogFormat.HEADER_BYTES));
-            return number == files.getLast().number + 1
-                    && LogFormat.nextIndexOf(header, number) == nextIndex();
-        }
+        byte[] content = disk.read(path);
+        ByteBuffer header =
+                ByteBuffer.wrap(content, 0, Math.min(content.length, LogFormat.HEADER_BYTES));
+        return number == files.getLast().number + 1
+                && LogFormat.nextIndexOf(header, number) == nextIndex();
     }
 
     private void openFile(Path path, boolean newest) throws IOException {
@@ -466,10 +540,11 @@ public final class FileLogStorage implements LogStorage {
                     "the previous file is missing; the last file before the gap is "
                             + files.getLast().path);
         }
-        LogFile.Opened opened = LogFile.open(path, number, newest, isReadOnly);
+        var mode = isReadOnly ? RaftDisk.Mode.READ : RaftDisk.Mode.DURABLE_WRITES;
+        LogFile.Opened opened = LogFile.open(disk, path, number, newest, mode);
         if (opened == null) {
-            if (!isReadOnly) {
-                Files.delete(path);
+            if (!isReadOnly && !files.isEmpty()) {
+                disk.delete(path);
             }
             return;
         }
@@ -507,6 +582,8 @@ public final class FileLogStorage implements LogStorage {
                 if (kept < places.size()) {
                     places.subList(kept, places.size()).clear();
                 }
+                // The removed entries may have begun in a file that has been deleted since.
+                firstIndex = Math.min(firstIndex, frame.index() + 1);
             }
             case LogFormat.BEGIN_AT -> {
                 places.clear();
@@ -568,19 +645,36 @@ public final class FileLogStorage implements LogStorage {
 
     private void closeQuietly() {
         recent.clear();
-        for (LogFile file : files) {
-            try {
-                if (failure == null && !isReadOnly) {
-                    file.trim();
-                }
-                file.close();
-            } catch (IOException e) {
-                LOG.log(System.Logger.Level.WARNING, "Cannot close {0}: {1}", file.path, e);
-            }
+        if (failure == null && !isReadOnly && !files.isEmpty()) {
+            quietly(this::trim);
         }
+        files.forEach(file -> quietly(file::close));
+        quietly(syncedEnd::close);
         files.clear();
         if (failure == null) {
             failure = new IOException("the Raft log is closed");
+        }
+    }
+
+    /** The record must shrink first, or the next start would find the file too short. */
+    private void trim() throws IOException {
+        LogFile newest = files.getLast();
+        if (syncedEnd.store(newest, newest.endPosition())) {
+            for (LogFile file : files) {
+                file.trim();
+            }
+        }
+    }
+
+    private void quietly(Step closing) {
+        try {
+            closing.take();
+        } catch (IOException e) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "Cannot close the Raft log in {0}: {1}",
+                    directory,
+                    e);
         }
     }
 }

@@ -4,8 +4,6 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.option.RaftMetaStorageOptions;
 import com.alipay.sofa.jraft.storage.RaftMetaStorage;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -13,8 +11,8 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Term and vote on disk: durable before the library may answer with them. One line of text with its
- * checksum, padded with spaces to one sector so that {@link SectorWriter} can overwrite it.
+ * Term and vote on disk: durable before the library may answer with them. The file is a {@link
+ * SectorLine}, so most votes overwrite it with one sync, where a rename would need two.
  *
  * <p>Called under the library's own lock. Blocking. A failed write is final: this member must not
  * vote again before it is reopened. On a full disk the file that was kept in reserve for that makes
@@ -25,41 +23,56 @@ public final class FileVoteStorage implements RaftMetaStorage {
     static final String FORMAT = "walrus-vote-1";
     private static final int RESERVE_BYTES = 16 << 10;
 
-    /** Puts a whole new content in a file's place, durably. */
-    public interface Replacement {
-        void replace(Path file, byte[] content) throws IOException;
-    }
-
     private final Path file;
     private final Path reserve;
-    private final Replacement replacement;
+    private final RaftDisk disk;
     private final Consumer<Throwable> onFailure;
     private volatile long term;
     private PeerId votedFor = PeerId.emptyPeer();
+    private long termMin;
     private boolean failed;
+
+    /** Whether the file's name, and its length of one sector, are known to be durable. */
+    private boolean isPrepared;
+
     private volatile boolean hasGivenUp;
     private volatile boolean isWriting;
     private volatile LongConsumer onStored = millis -> {};
 
     public FileVoteStorage(Path file, Consumer<Throwable> onFailure) {
-        this(file, new SectorWriter(), onFailure);
+        this(file, new LocalDisk(), onFailure);
     }
 
-    public FileVoteStorage(Path file, Replacement replacement, Consumer<Throwable> onFailure) {
+    public FileVoteStorage(Path file, RaftDisk disk, Consumer<Throwable> onFailure) {
         this.file = file;
         this.reserve = file.resolveSibling(file.getFileName() + ".reserve");
-        this.replacement = replacement;
+        this.disk = disk;
         this.onFailure = onFailure;
+    }
+
+    /**
+     * Makes {@link #init} refuse a vote that is missing or older than the log. A member stores a
+     * term before any entry of that term, and one that has forgotten a term could vote twice in it.
+     */
+    public void requireTerm(long lastLogTerm) {
+        termMin = lastLogTerm;
     }
 
     @Override
     public boolean init(RaftMetaStorageOptions options) {
         try {
-            Files.createDirectories(file.getParent());
-            if (Files.exists(file)) {
+            if (disk.exists(file)) {
                 load();
                 // The previous process may have died between its write and its sync.
-                DurableFile.force(file);
+                disk.sync(file);
+            }
+            if (term < termMin) {
+                throw new LogDamagedException(
+                        file,
+                        0,
+                        "expected at least term %s, which the log has, but found %s"
+                                .formatted(
+                                        termMin, disk.exists(file) ? "term " + term : "no file"));
             }
             keepReserve();
             return true;
@@ -137,23 +150,20 @@ public final class FileVoteStorage implements RaftMetaStorage {
     }
 
     private static byte[] encode(long term, PeerId peer) {
-        String line = FORMAT + " " + term + " " + (peer.isEmpty() ? "-" : peer.toString());
-        String checked = line + " " + checksum(line.getBytes(StandardCharsets.UTF_8)) + "\n";
-        String padding = " ".repeat(Math.max(0, SectorWriter.SECTOR_BYTES - checked.length()));
-        return (checked + padding).getBytes(StandardCharsets.UTF_8);
+        return SectorLine.encode(FORMAT + " " + term + " " + (peer.isEmpty() ? "-" : peer));
     }
 
     private void replaceWhenThereIsRoom(byte[] content) throws IOException {
         boolean isDone = false;
         while (!isDone) {
             try {
-                replacement.replace(file, content);
+                replace(content);
                 isDone = true;
             } catch (IOException e) {
                 if (!Shortage.caused(e) || hasGivenUp) {
                     throw e;
                 }
-                if (!Files.deleteIfExists(reserve)) {
+                if (!disk.delete(reserve)) {
                     Shortage.pause();
                 }
             }
@@ -161,11 +171,23 @@ public final class FileVoteStorage implements RaftMetaStorage {
         keepReserve();
     }
 
+    private void replace(byte[] content) throws IOException {
+        boolean fits = content.length == RaftDisk.SECTOR_BYTES;
+        boolean overwrites = isPrepared && fits && disk.exists(file);
+        isPrepared = false;
+        if (overwrites) {
+            disk.overwrite(file, content);
+        } else {
+            disk.replace(file, content);
+        }
+        isPrepared = fits;
+    }
+
     /** As soon as there is room for it. */
     private void keepReserve() {
-        if (!Files.exists(reserve)) {
+        if (!disk.exists(reserve)) {
             try {
-                DurableFile.write(reserve, new byte[RESERVE_BYTES]);
+                disk.write(reserve, new byte[RESERVE_BYTES]);
             } catch (IOException e) {
                 LOG.log(
                         System.Logger.Level.DEBUG,
@@ -176,15 +198,10 @@ public final class FileVoteStorage implements RaftMetaStorage {
     }
 
     private void load() throws IOException {
-        String content = Files.readString(file);
-        List<String> words = List.of(content.strip().split(" "));
-        if (words.size() != 4 || !words.get(0).equals(FORMAT)) {
+        List<String> words = SectorLine.decode(disk.read(file)).orElse(List.of());
+        if (words.size() != 3 || !words.get(0).equals(FORMAT)) {
             throw new LogDamagedException(
-                    file, 0, "the file does not contain a vote in the expected format");
-        }
-        String line = String.join(" ", words.subList(0, 3));
-        if (!checksum(line.getBytes(StandardCharsets.UTF_8)).equals(words.get(3))) {
-            throw new LogDamagedException(file, 0, "the checksum does not match");
+                    file, 0, "the file does not contain a vote with a matching checksum");
         }
         term = Long.parseLong(words.get(1));
         votedFor = new PeerId();
@@ -192,9 +209,5 @@ public final class FileVoteStorage implements RaftMetaStorage {
             throw new LogDamagedException(
                     file, 0, "the vote names an invalid peer: " + words.get(2));
         }
-    }
-
-    private static String checksum(byte[] bytes) {
-        return Integer.toHexString(LogFormat.crc(bytes, 0, bytes.length));
     }
 }

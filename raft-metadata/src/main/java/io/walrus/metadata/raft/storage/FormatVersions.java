@@ -38,6 +38,7 @@ public final class FormatVersions {
     private static final Format IDENTITY =
             new Format(Pattern.compile("\\{\"v\":(\\d{1,9}),"), MetadataCodec.VERSION);
     private static final Format VOTE = Format.named(FileVoteStorage.FORMAT);
+    private static final Format LOG_END = Format.named(SyncedEnd.FORMAT);
     private static final Format STATE = Format.named(StateFile.FORMAT);
 
     /** The JSON behind the first line of a state. */
@@ -82,6 +83,7 @@ public final class FormatVersions {
         return switch (file.getFileName().toString()) {
             case StoreFiles.IDENTITY, StoreFiles.BOOTS, StoreFiles.REJOIN -> List.of(IDENTITY);
             case "vote" -> List.of(VOTE);
+            case SyncedEnd.NAME -> List.of(LOG_END);
             case StateFile.NAME -> List.of(STATE, STATE_CONTENT);
             default -> List.of();
         };

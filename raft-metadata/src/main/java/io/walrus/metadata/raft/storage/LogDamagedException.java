@@ -5,7 +5,8 @@ import java.nio.file.Path;
 
 /**
  * A file of the replicated log is not what was written. The member must not start from it; it can
- * join again as a new store.
+ * join again as a new store. An older copy of the file is no remedy, because the member would then
+ * vote as if it had never acknowledged anything newer.
  */
 final class LogDamagedException extends IOException {
     private static final long serialVersionUID = 1L;
@@ -17,7 +18,7 @@ final class LogDamagedException extends IOException {
                         + position
                         + ": "
                         + found
-                        + ". Nothing was changed. Restore the file from a backup, or empty "
-                        + "the directory and rejoin the cluster with a new store id");
+                        + ". Nothing was changed. "
+                        + MemberDirectory.REMEDY);
     }
 }

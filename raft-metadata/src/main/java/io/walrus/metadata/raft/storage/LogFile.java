@@ -1,19 +1,17 @@
 package io.walrus.metadata.raft.storage;
 
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * One file of the replicated log: frames one behind the other.
  *
- * <p>Not thread-safe; {@link FileLogStorage} locks. A RandomAccessFile and not a channel, because
- * an interrupt of any reading thread would close a channel for everybody.
+ * <p>Not thread-safe; {@link FileLogStorage} locks.
  */
 public final class LogFile {
     /** Room that is made ahead: what a member still can write when its disk is full. */
@@ -21,18 +19,23 @@ public final class LogFile {
 
     final long number;
     final Path path;
-    private final RandomAccessFile file;
+    private final RaftDisk.OpenFile file;
     private long endPosition;
 
-    /** From the last frame up to here the file is zeros. */
+    /** From the last frame up to here the file is zeros, once a bad tail has been erased. */
     private long allocatedEnd;
+
+    /** The bytes after the last frame, up to the last one that is not zero. */
+    private int badBytes;
+
+    private boolean isTailDamaged;
 
     /**
      * Index of the newest entry that ever was in this file; what decides when it may be deleted.
      */
     long lastIndexEver;
 
-    private LogFile(long number, Path path, RandomAccessFile file, long endPosition) {
+    private LogFile(long number, Path path, RaftDisk.OpenFile file, long endPosition) {
         this.number = number;
         this.path = path;
         this.file = file;
@@ -45,14 +48,15 @@ public final class LogFile {
     }
 
     /** A new file whose header and name are durable. */
-    static LogFile create(Path directory, long number, long nextIndex) throws IOException {
+    static LogFile create(RaftDisk disk, Path directory, long number, long nextIndex)
+            throws IOException {
         Path path = pathOf(directory, number);
-        RandomAccessFile file = DurableFile.openForDurableWrites(path);
+        RaftDisk.OpenFile file = disk.open(path, RaftDisk.Mode.DURABLE_WRITES);
         try {
-            file.setLength(0);
-            file.write(LogFormat.header(number, nextIndex).array());
-            DurableFile.force(file, path);
-            DurableFile.forceDirectory(directory);
+            file.truncate(0);
+            file.write(0, LogFormat.header(number, nextIndex).array());
+            file.sync();
+            disk.sync(directory);
         } catch (IOException e) {
             file.close();
             throw e;
@@ -65,18 +69,15 @@ public final class LogFile {
     /** A file that was opened: the index its first entry must have, and its frames in order. */
     record Opened(LogFile file, long nextIndex, List<LogFormat.Frame> frames) {}
 
-    /**
-     * Opens a file and reads its frames; cuts a torn last frame if this is the newest file. Null if
-     * it never got its header. A file that is opened read-only keeps its torn frame.
-     */
-    static Opened open(Path path, long number, boolean newest, boolean isReadOnly)
+    /** Opens a file and reads its frames, without changing it. Null if it has no header. */
+    static Opened open(RaftDisk disk, Path path, long number, boolean newest, RaftDisk.Mode mode)
             throws IOException {
-        byte[] content = Files.readAllBytes(path);
+        byte[] content = disk.read(path);
         ByteBuffer header =
                 ByteBuffer.wrap(content, 0, Math.min(content.length, LogFormat.HEADER_BYTES));
         if (LogFormat.isOtherVersion(header)) {
-            throw new LogDamagedException(
-                    path, 0, "a newer release wrote this file; start that release instead");
+            throw new IOException(
+                    "a newer release wrote " + path + ". Nothing was changed. Start that release");
         }
         long nextIndex = LogFormat.nextIndexOf(header, number);
         if (nextIndex < 0) {
@@ -86,56 +87,40 @@ public final class LogFile {
             }
             throw new LogDamagedException(path, 0, "the file header is damaged");
         }
-        RandomAccessFile file =
-                isReadOnly
-                        ? new RandomAccessFile(path.toFile(), "r")
-                        : DurableFile.openForDurableWrites(path);
+        RaftDisk.OpenFile file = disk.open(path, mode);
         LogFile opened = new LogFile(number, path, file, LogFormat.HEADER_BYTES);
         opened.lastIndexEver = nextIndex - 1;
         try {
-            return new Opened(opened, nextIndex, opened.frames(content, newest, isReadOnly));
+            return new Opened(opened, nextIndex, opened.frames(content, newest));
         } catch (IOException | RuntimeException e) {
             file.close();
             throw e;
         }
     }
 
-    private List<LogFormat.Frame> frames(byte[] content, boolean newest, boolean isReadOnly)
-            throws IOException {
+    private List<LogFormat.Frame> frames(byte[] content, boolean newest) throws IOException {
         List<LogFormat.Frame> frames = new ArrayList<>();
-        while (endPosition < content.length) {
-            LogFormat.Frame frame = LogFormat.frameAt(content, (int) endPosition, number);
-            if (frame == null) {
-                if (isZeros(content, (int) endPosition)) {
-                    allocatedEnd = content.length;
-                } else {
-                    checkTornTail(content, newest);
-                    if (!isReadOnly) {
-                        cutTornTail(content);
-                    }
-                    allocatedEnd = endPosition;
-                }
-                return frames;
-            }
+        LogFormat.Frame frame;
+        while ((frame = LogFormat.frameAt(content, (int) endPosition, number)) != null) {
             frames.add(frame);
             lastIndexEver = Math.max(lastIndexEver, frame.index() + frame.entries().size() - 1);
             endPosition = frame.endPosition();
-            allocatedEnd = endPosition;
+        }
+        allocatedEnd = content.length;
+        int used = content.length;
+        while (used > endPosition && content[used - 1] == 0) {
+            used--;
+        }
+        badBytes = used - (int) endPosition;
+        if (badBytes > 0) {
+            requireNothingFollows(content, newest);
+            isTailDamaged = !new BadTail(content, (int) endPosition, number).isTorn();
         }
         return frames;
     }
 
-    private static boolean isZeros(byte[] content, int from) {
-        for (int at = from; at < content.length; at++) {
-            if (content[at] != 0) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    private void checkTornTail(byte[] content, boolean newest) throws IOException {
-        for (int at = (int) endPosition + 1; at < content.length; at++) {
+    private void requireNothingFollows(byte[] content, boolean newest) throws IOException {
+        for (int at = (int) endPosition + 1; at < endPosition + badBytes; at++) {
             if (LogFormat.frameAt(content, at, number) != null) {
                 throw new LogDamagedException(
                         path,
@@ -149,41 +134,55 @@ public final class LogFile {
         }
     }
 
-    private void cutTornTail(byte[] content) throws IOException {
-        System.getLogger(LogFile.class.getName())
-                .log(
-                        System.Logger.Level.WARNING,
-                        "Removed a torn write of {0} bytes at byte {1} of {2}; it was never acknowledged",
-                        content.length - endPosition,
-                        endPosition,
-                        path);
-        file.setLength(endPosition);
-        DurableFile.force(file, path);
+    /** Describes the bytes after the last intact frame, unless they are zeros or a torn write. */
+    Optional<String> damagedTail() {
+        return isTailDamaged
+                ? Optional.of("%s is damaged from byte %s on".formatted(path, endPosition))
+                : Optional.empty();
     }
 
     /**
-     * Makes room for a frame, and ahead of it. With a full disk it fails only when the room that
-     * was made before is used up; nothing has changed then.
+     * Overwrites a torn or damaged tail with zeros, and returns its length. If that is interrupted,
+     * a torn tail is still torn, whereas a shorter file would look damaged.
      */
-    void preallocate(int frameBytes, FileAllocator allocator) throws IOException {
+    int eraseBadTail() throws IOException {
+        int erased = badBytes;
+        if (erased > 0) {
+            file.write(endPosition, new byte[erased]);
+            badBytes = 0;
+            isTailDamaged = false;
+        }
+        return erased;
+    }
+
+    /**
+     * Makes room for a frame, and ahead of it, by writing zeros that the file system cannot take
+     * back. With a full disk it fails only when the room that was made before is used up; nothing
+     * has changed then.
+     *
+     * @return whether the file has grown
+     */
+    boolean preallocate(int frameBytes) throws IOException {
         if (allocatedEnd - endPosition - frameBytes >= AHEAD_BYTES / 2) {
-            return;
+            return false;
         }
         long wanted = endPosition + frameBytes + AHEAD_BYTES;
         try {
-            allocator.allocate(file, allocatedEnd, wanted);
+            file.write(allocatedEnd, new byte[(int) (wanted - allocatedEnd)]);
             allocatedEnd = wanted;
+            return true;
         } catch (IOException e) {
             if (!FullDisk.isToldBy(e) || endPosition + frameBytes > allocatedEnd) {
                 throw e;
             }
+            return false;
         }
     }
 
     /** Gives back the room that was made ahead. */
     void trim() throws IOException {
         if (allocatedEnd > endPosition) {
-            file.setLength(endPosition);
+            file.truncate(endPosition);
             allocatedEnd = endPosition;
         }
     }
@@ -192,8 +191,7 @@ public final class LogFile {
     LogFormat.Frame append(ByteBuffer frame) throws IOException {
         int start = (int) endPosition;
         LogFormat.sign(frame, number, start);
-        file.seek(start);
-        DurableFile.writeDurably(file, path, frame.array(), frame.limit());
+        file.write(start, frame.array());
         endPosition += frame.limit();
         allocatedEnd = Math.max(allocatedEnd, endPosition);
         lastIndexEver = Math.max(lastIndexEver, frame.getLong(9) + frame.getInt(17) - 1);
@@ -201,9 +199,7 @@ public final class LogFile {
     }
 
     byte[] read(LogFormat.Entry entry) throws IOException {
-        byte[] bytes = new byte[entry.length()];
-        file.seek(entry.position());
-        file.readFully(bytes);
+        byte[] bytes = file.read(entry.position(), entry.length());
         if (LogFormat.crc(bytes, 0, bytes.length) != entry.crc()) {
             throw new LogDamagedException(
                     path, entry.position(), "the checksum of an entry does not match");
@@ -215,12 +211,12 @@ public final class LogFile {
         return endPosition;
     }
 
-    void close() throws IOException {
-        file.close();
+    /** Includes the preallocated zeros. */
+    long length() {
+        return allocatedEnd;
     }
 
-    void delete() throws IOException {
+    void close() throws IOException {
         file.close();
-        Files.deleteIfExists(path);
     }
 }

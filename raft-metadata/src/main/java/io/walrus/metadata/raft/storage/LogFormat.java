@@ -22,8 +22,8 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * A batch of entries is ONE frame and is forced before the next frame is written: so at most the
- * last frame can be torn, and it was never acknowledged. Taking entries back is a frame of its own
- * ({@link #KEEP_TO}), never a cut in the file, so that a crash cannot take more.
+ * last frame can be torn. {@link BadTail} tells that from damage. Taking entries back is a frame of
+ * its own ({@link #KEEP_TO}), never a cut in the file, so that a crash cannot take more.
  *
  * <p>A frame of kind 1 holds entries from {@code index} on. Kind 2 removes the entries above {@code
  * index}, and kind 3 removes all entries and starts over there.
@@ -140,8 +140,27 @@ public final class LogFormat {
         return new Frame(bytes.get(offset + 8), bytes.getLong(offset + 9), entries, position + at);
     }
 
-    private static int frameCrc(
-            byte[] content, int offset, int length, long number, long position) {
+    /**
+     * Follows the entries of the frame at that position, without trusting the frame's length or
+     * checksum. Returns where they end, or -1 if one of them is not intact.
+     */
+    static int endOfIntactEntries(byte[] content, int position) {
+        ByteBuffer bytes = ByteBuffer.wrap(content);
+        int at = position + FRAME_HEADER_BYTES;
+        for (int left = bytes.getInt(position + 17); left > 0; left--) {
+            int data = at + ENTRY_HEADER_BYTES;
+            int length = data > content.length ? -1 : bytes.getInt(at);
+            if (length < 0
+                    || length > content.length - data
+                    || bytes.getInt(at + 4) != crc(content, data, length)) {
+                return -1;
+            }
+            at = data + length;
+        }
+        return at;
+    }
+
+    static int frameCrc(byte[] content, int offset, int length, long number, long position) {
         CRC32C crc = new CRC32C();
         crc.update(ByteBuffer.allocate(20).putLong(number).putLong(position).putInt(length).flip());
         crc.update(content, offset + 8, length);

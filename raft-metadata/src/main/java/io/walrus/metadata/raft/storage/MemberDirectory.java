@@ -25,6 +25,13 @@ import java.util.stream.Stream;
  * <p>Called by one thread at a time. Blocking.
  */
 public final class MemberDirectory implements AutoCloseable {
+    /** What to do about a Raft file that cannot be used. */
+    public static final String REMEDY =
+            "Move the metadata directory away, and start the node with --join to rejoin with a new"
+                    + " store id. Do not restore an older copy of a Raft file while other members"
+                    + " exist, because the cluster could then lose committed changes. A cluster of"
+                    + " one must be restored from a backup";
+
     static final String LOG = "log";
     static final String VOTE = "vote";
     static final String SNAPSHOTS = "snapshots";

@@ -4,7 +4,6 @@ import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.LocalFileMetaOutter.LocalFileMeta;
 import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
-import com.alipay.sofa.jraft.entity.codec.v2.LogEntryV2CodecFactory;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotMetaTable;
@@ -18,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -26,9 +26,13 @@ import java.util.stream.Stream;
  *
  * @param lastIndex the last entry of the Raft log
  * @param sinceSnapshot the commands after the snapshot, oldest first
+ * @param doubt why the Raft log may lack entries that this member had acknowledged
  */
 public record StoredMetadata(
-        ClusterMetadata state, long lastIndex, List<MetadataCommand> sinceSnapshot) {
+        ClusterMetadata state,
+        long lastIndex,
+        List<MetadataCommand> sinceSnapshot,
+        Optional<String> doubt) {
 
     /** The first term of a recovered cluster, which shares no history with any other. */
     private static final long TERM = 1;
@@ -49,8 +53,8 @@ public record StoredMetadata(
                                                 .resolve(StateFile.NAME));
         MetadataCodec codec = new MetadataCodec();
         List<MetadataCommand> commands = new ArrayList<>();
-        for (LogEntry entry :
-                FileLogStorage.read(directory.log(), LogEntryV2CodecFactory.getInstance())) {
+        FileLogStorage.Contents log = FileLogStorage.read(directory.log());
+        for (LogEntry entry : log.entries()) {
             long found = entry.getId().getIndex();
             if (found <= index) {
                 continue;
@@ -68,7 +72,7 @@ public record StoredMetadata(
                 }
             }
         }
-        return new StoredMetadata(state, index, commands);
+        return new StoredMetadata(state, index, commands, log.doubt());
     }
 
     /**
@@ -94,7 +98,7 @@ public record StoredMetadata(
             throw new IOException("cannot write the metadata file of the snapshot " + snapshot);
         }
         Path log = Files.createDirectories(directory.resolve(MemberDirectory.LOG));
-        LogFile.create(log, 1, index + 1).close();
+        LogFile.create(new LocalDisk(), log, 1, index + 1).close();
         FileVoteStorage.writeWithoutVote(directory.resolve(MemberDirectory.VOTE), TERM);
         new StoreFiles(directory).save(identity);
     }

@@ -2,7 +2,6 @@ package io.walrus.metadata.raft.storage;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -18,11 +17,13 @@ import org.jspecify.annotations.Nullable;
 public final class UnsureMark {
     static final String NAME = "unsure";
 
+    private final RaftDisk disk;
     private final Path file;
     private volatile @Nullable String reason;
 
     /** The mark of the member with that metadata directory. */
-    public UnsureMark(Path directory) {
+    UnsureMark(RaftDisk disk, Path directory) {
+        this.disk = disk;
         this.file = directory.resolve(NAME);
     }
 
@@ -39,22 +40,19 @@ public final class UnsureMark {
     /** Blocking; durable when it returns. */
     public synchronized void clear() throws IOException {
         if (reason != null) {
-            Files.deleteIfExists(file);
-            DurableFile.forceDirectory(file.resolveSibling(""));
+            disk.delete(file);
+            disk.sync(file.resolveSibling(""));
             reason = null;
         }
     }
 
     /** Blocking; durable when it returns. */
     public synchronized void set(String found) throws IOException {
-        DurableFile.replace(file, found.getBytes(StandardCharsets.UTF_8));
+        disk.replace(file, found.getBytes(StandardCharsets.UTF_8));
         reason = found;
     }
 
     synchronized void load() throws IOException {
-        reason =
-                Files.exists(file)
-                        ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
-                        : null;
+        reason = disk.exists(file) ? new String(disk.read(file), StandardCharsets.UTF_8) : null;
     }
 }

@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,7 +39,7 @@ final class FileLogStorageTest {
     /** The common pool may have one thread only. */
     private static final Executor OWN_THREAD = task -> new Thread(task).start();
 
-    @TempDir Path directory;
+    private Path directory;
     private final List<Throwable> failures = new ArrayList<>();
     private final ConfigurationManager configurations = new ConfigurationManager();
     private final AtomicBoolean isFull = new AtomicBoolean();
@@ -48,6 +49,11 @@ final class FileLogStorageTest {
 
     private long fileBytesMax = 1000;
     private FileLogStorage log;
+
+    @BeforeEach
+    void chooseDirectory(@TempDir Path metadata) {
+        directory = metadata.resolve("log");
+    }
 
     @AfterEach
     void close() {
@@ -108,7 +114,7 @@ final class FileLogStorageTest {
             abandoned++;
         }
         assertThat(abandoned).isGreaterThan(2);
-        LogFile.create(directory, abandoned, 3).close();
+        LogFile.create(new LocalDisk(), directory, abandoned, 3).close();
         for (int number = first; number <= abandoned; number++) {
             Files.move(
                     LogFile.pathOf(directory, number),
@@ -182,7 +188,7 @@ final class FileLogStorageTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 4, 20, 60})
-    void tornLastWriteIsCutAndAllBeforeItIsKept(int bytesMissing) throws IOException {
+    void shortenedLastFrameIsRemovedAndAllBeforeItIsKept(int bytesMissing) throws IOException {
         open();
         append(1, 3);
         append(4, 6);
@@ -317,6 +323,20 @@ final class FileLogStorageTest {
         assertThat(log.getFirstLogIndex()).isLessThanOrEqualTo(50);
         assertThat(log.getLastLogIndex()).isEqualTo(60);
         append(61, 61);
+    }
+
+    @Test
+    void logOpensAfterATruncationReachedIntoAFileThatIsNowDeleted() {
+        open();
+        append(1, 40);
+        assertThat(log.truncateSuffix(38)).isTrue();
+        append(39, 45);
+        assertThat(log.truncatePrefix(44)).isTrue();
+        assertThat(files()).containsExactly(LogFile.pathOf(directory, 2));
+
+        reopen();
+
+        assertHas(39, 45);
     }
 
     @Test
@@ -460,19 +480,51 @@ final class FileLogStorageTest {
 
     private boolean tryOpen() {
         failures.clear();
-        log = new FileLogStorage(directory, fileBytesMax, this::preallocate, failures::add);
+        log = new FileLogStorage(directory, fileBytesMax, new BusyDisk(), failures::add);
         LogStorageOptions options = LogOptions.create();
         options.setConfigurationManager(configurations);
         return log.init(options);
     }
 
-    private void preallocate(RandomAccessFile file, long from, long to) throws IOException {
-        if (isFull.get()) {
-            throw new IOException("No space left on device");
+    /** Is full or busy when a file grows by preallocation. */
+    private final class BusyDisk extends LocalDisk {
+        @Override
+        public OpenFile open(Path path, Mode mode) throws IOException {
+            OpenFile file = super.open(path, mode);
+            return new OpenFile() {
+                @Override
+                public void write(long position, byte[] bytes) throws IOException {
+                    if (position > 0 && position + bytes.length > Files.size(path)) {
+                        if (isFull.get()) {
+                            throw new IOException("No space left on device");
+                        }
+                        disk.lock();
+                        disk.unlock();
+                    }
+                    file.write(position, bytes);
+                }
+
+                @Override
+                public byte[] read(long position, int length) throws IOException {
+                    return file.read(position, length);
+                }
+
+                @Override
+                public void truncate(long length) throws IOException {
+                    file.truncate(length);
+                }
+
+                @Override
+                public void sync() throws IOException {
+                    file.sync();
+                }
+
+                @Override
+                public void close() throws IOException {
+                    file.close();
+                }
+            };
         }
-        disk.lock();
-        disk.unlock();
-        FileAllocator.ZEROS.allocate(file, from, to);
     }
 
     private void appendOneByOne(long first, long last) {
