@@ -5,6 +5,7 @@ import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
 import io.walrus.protocol.internal.Lane;
 import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.RollSegment;
 import io.walrus.protocol.internal.Routing;
 import io.walrus.protocol.internal.Routing.Scope;
 
@@ -66,6 +67,18 @@ final class ReplicaVerbs {
                     "FENCE <topic> <segment> <epoch>",
                     in -> new Command.Fence(in.name(), in.integer(), in.number()),
                     (fence, out) -> out.number(fence.segment()).number(fence.epoch()));
+
+    static final VerbRow<RollSegment> ROLLSEG =
+            new VerbRow<>(
+                    RollSegment.class,
+                    Effect.REPEATABLE,
+                    Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
+                    Access.NODES,
+                    ReplyForm.OK,
+                    "ROLLSEG <topic> <segment>",
+                    in -> new RollSegment(in.name(), in.integer()),
+                    (roll, out) -> out.number(roll.segment()));
 
     static final VerbRow<Command.Copy> COPY =
             new VerbRow<>(

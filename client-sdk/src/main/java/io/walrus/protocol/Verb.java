@@ -621,7 +621,11 @@ public enum Verb {
     SETTLE(OffsetVerbs.SETTLE),
     HISTORY(RecordVerbs.HISTORY),
     EXCUSE(GroupVerbs.EXCUSE),
-    REJECT(GroupVerbs.REJECT);
+    REJECT(GroupVerbs.REJECT),
+    /**
+     * @hidden
+     */
+    ROLLSEG(ReplicaVerbs.ROLLSEG);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

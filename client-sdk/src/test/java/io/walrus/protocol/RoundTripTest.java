@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Wire.Collected;
+import io.walrus.protocol.internal.RollSegment;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -339,6 +340,7 @@ class RoundTripTest {
                 Combinators.combine(topic, Arbitraries.of("", "g", " größe & co\n"))
                         .as(KafkaCommand.KafkaGroup::new),
                 Combinators.combine(topic, segment).as(RecordCommand.Producers::new),
+                Combinators.combine(topic, segment).as(RollSegment::new),
                 Combinators.combine(topic, segment, offset)
                         .as(
                                 (name, number, count) ->

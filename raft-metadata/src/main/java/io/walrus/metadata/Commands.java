@@ -23,6 +23,7 @@ import io.walrus.metadata.MetadataCommand.SetReads;
 import io.walrus.metadata.MetadataCommand.SetReplicas;
 import io.walrus.metadata.MetadataCommand.SetRetention;
 import io.walrus.metadata.MetadataCommand.UndrainNode;
+import io.walrus.metadata.internal.InternalCommands;
 import java.util.List;
 import java.util.Optional;
 
@@ -60,6 +61,9 @@ final class Commands {
         }
         if (command instanceof MetadataCommand.OfSegments it) {
             return onSegments(state, it);
+        }
+        if (command instanceof InternalCommands.GiveUpTail it) {
+            return LossCommands.giveUpTail(state, it);
         }
         if (command instanceof RestoreCommand it) {
             return onRestore(state, it);

@@ -2,6 +2,7 @@ package io.walrus.metadata;
 
 import io.walrus.metadata.ClusterMetadata.Transition;
 import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.internal.InternalCommands;
 import java.util.Comparator;
 import java.util.List;
 
@@ -22,6 +23,20 @@ final class LossCommands {
         return next.equals(topic)
                 ? Commands.unchanged(state)
                 : Commands.changed(state.withTopic(next));
+    }
+
+    static Transition giveUpTail(ClusterMetadata state, InternalCommands.GiveUpTail command) {
+        SegmentId id = command.segment();
+        TopicMetadata topic = TopicCommands.topicWithId(state, id.topic(), command.topicId());
+        if (topic == null) {
+            return TopicCommands.gone(state, id.topic());
+        }
+        return topic.segment(id.number())
+                .filter(segment -> segment.state() == SegmentState.SEALING)
+                .filter(segment -> segment.loss() == Loss.NONE)
+                .map(segment -> SegmentCommands.replaced(topic, segment.withLoss(Loss.TAIL)))
+                .map(next -> Commands.changed(state.withTopic(next)))
+                .orElseGet(() -> Commands.unchanged(state));
     }
 
     /**

@@ -14,6 +14,7 @@ import io.walrus.metadata.MetadataCommand.RestoreSegment;
 import io.walrus.metadata.MetadataCommand.RollOver;
 import io.walrus.metadata.MetadataCommand.UseFeatureLevel;
 import io.walrus.metadata.codec.MetadataCodec;
+import io.walrus.metadata.internal.InternalCommands.GiveUpTail;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -157,6 +158,35 @@ final class LossCommandsTest {
             assertThat(codec.decodeProposal(lines.get(0))).isEqualTo(proposal);
             assertThat(codec.encodeState(state)).isEqualTo(lines.get(1));
             assertThat(codec.decodeState(lines.get(1))).isEqualTo(state);
+        }
+    }
+
+    @Test
+    void tailIsGivenUpOnlyWhileTheSegmentIsSealing() {
+        apply(new UseFeatureLevel(FeatureLevel.INTEGRITY));
+        interruptOnNodeOne();
+        var second = new SegmentId("a", 2);
+
+        apply(new GiveUpTail(FIRST, topic().id()), new GiveUpTail(second, topic().id()));
+
+        assertThat(first().loss()).isEqualTo(Loss.TAIL);
+        assertThat(topic().lastSegment().loss()).isEqualTo(Loss.NONE);
+        assertThat(state.refusalOf(new GiveUpTail(FIRST, topic().id() + 1))).isPresent();
+    }
+
+    @Test
+    void givingUpATailKeepsItsStoredForm() throws IOException {
+        var proposal = new Proposal(new ProposalId(1, "s1", 2), new GiveUpTail(FIRST, 5));
+        var codec = new MetadataCodec();
+
+        try (InputStream file =
+                getClass().getResourceAsStream("/format-1/give-up-tail-level-13.json")) {
+            byte[] stored =
+                    new String(Objects.requireNonNull(file).readAllBytes(), StandardCharsets.UTF_8)
+                            .strip()
+                            .getBytes(StandardCharsets.UTF_8);
+            assertThat(codec.encodeProposal(proposal)).isEqualTo(stored);
+            assertThat(codec.decodeProposal(stored)).isEqualTo(proposal);
         }
     }
 

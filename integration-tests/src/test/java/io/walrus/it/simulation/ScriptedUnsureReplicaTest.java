@@ -6,9 +6,12 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.SegmentState;
 import io.walrus.node.observe.health.HealthReason;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.SetAsideCopies;
+import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -18,11 +21,15 @@ import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
 import io.walrus.wal.FsyncPolicy;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.ObjIntConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -76,6 +83,168 @@ final class ScriptedUnsureReplicaTest {
                     awaitSeal();
                     assertThat(script.read(third)).isEqualTo(ENTRIES);
                     assertNoLossIsReported();
+                });
+    }
+
+    @Test
+    void followerWithDamageThatAnotherCanFillNeedsNoLeader() {
+        run(
+                FsyncPolicy.each(),
+                () -> {
+                    script.append(List.of("first", "second"));
+                    third.kill();
+                    script.append(List.of("third", "fourth"));
+                    leader.kill();
+                    assertThat(follower.shutDown()).isTrue();
+                    flipEverywhere(follower, "second");
+                    follower.start();
+                    third.start();
+
+                    awaitSeal();
+                    assertThat(script.read(follower))
+                            .containsExactly("first", "second", "third", "fourth");
+                    assertNoLossIsReported();
+                });
+    }
+
+    @Test
+    void sealedCopyThatTurnsOutShortIsReplaced() {
+        run(
+                FsyncPolicy.each(),
+                () -> {
+                    script.append(ENTRIES);
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    time.runFor(200);
+                    assertThat(follower.shutDown()).isTrue();
+                    forEachFileWith(
+                            follower, "third", (file, at) -> follower.disk().truncate(file, at));
+                    follower.start();
+                    await(() -> follower.listening().isPresent());
+
+                    assertThat(script.read(follower)).isEqualTo(ENTRIES);
+                    new Convergence(script.cluster).await();
+                    assertThat(store(follower).orElseThrow().replicas().damaged()).isEmpty();
+                    assertThat(countOn(follower)).isEqualTo(ENTRIES.size());
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void forcedRemovalRecordsTheLossAndTheIntactNodeSetsItsEntriesAside(boolean isLeaderCut) {
+        run(
+                RARELY,
+                () -> {
+                    script.append(List.of("shared"));
+                    third.kill();
+                    script.append(ENTRIES);
+                    Machine intact = isLeaderCut ? follower : leader;
+                    Machine unsure = isLeaderCut ? leader : follower;
+                    intact.kill();
+                    loseUnsyncedWrites(unsure);
+                    unsure.start();
+                    third.start();
+                    assertWaitsFor(intact, unsure);
+                    assertThat(recoveriesThatNeed(intact)).containsExactly(segment);
+                    var faults = new LossFaults(script.clients);
+
+                    faults.removeByForce(intact);
+
+                    awaitSeal();
+                    assertThat(script.segment(segment.number()).loss()).isEqualTo(Loss.TAIL);
+                    script.append(List.of("later"));
+                    faults.rejoin(intact);
+                    time.runFor(STALL_MILLIS);
+                    assertThat(script.read(intact)).containsExactly("shared", "later");
+                    assertThat(
+                                    store(intact)
+                                            .orElseThrow()
+                                            .setAside()
+                                            .list(script.cluster.consensus.state()))
+                            .containsExactly(new SetAsideCopies.Copy(segment, 1, 4));
+                });
+    }
+
+    @Test
+    void recoveryAmongSureReplicasDoesNotNeedTheDeadLeader() {
+        run(
+                RARELY,
+                () -> {
+                    script.append(ENTRIES);
+                    script.cluster
+                            .serving()
+                            .forEach(node -> node.refusePeers(Verb.COPY, ErrorCode.NO_LEADER));
+                    leader.kill();
+                    await(() -> state() == SegmentState.SEALING);
+                    time.runFor(500);
+
+                    assertThat(recoveriesThatNeed(leader)).isEmpty();
+                    script.expel(leader);
+                    script.cluster.serving().forEach(node -> node.servePeers(Verb.COPY));
+
+                    awaitSeal();
+                    assertThat(script.segment(segment.number()).loss()).isEqualTo(Loss.NONE);
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void followerBecomesSureOfASegmentWithoutEntries(boolean hasCursorMoved) {
+        run(
+                RARELY,
+                () -> {
+                    script.append(ENTRIES);
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    time.runFor(200);
+                    findReplicas(TOPIC);
+                    if (hasCursorMoved) {
+                        assertThat(get()).isEqualTo("first");
+                    }
+                    loseUnsyncedWrites(follower);
+                    follower.start();
+
+                    awaitSeal();
+                    assertFailoverIsFast();
+                    assertThat(get()).isEqualTo(hasCursorMoved ? "second" : "first");
+                });
+    }
+
+    @Test
+    void leaderOfAnEarlierReleaseIsAskedWithAnOrdinaryRoll() {
+        run(
+                RARELY,
+                () -> {
+                    script.append(ENTRIES);
+                    leader.running().orElseThrow().refuseFromPeers(Set.of(Verb.ROLLSEG));
+                    loseUnsyncedWrites(follower);
+                    follower.start();
+
+                    awaitSeal();
+                    assertThat(countOn(follower)).isEqualTo(ENTRIES.size());
+                });
+    }
+
+    @Test
+    void damagedListPutsAllUnsealedSegmentsInDoubtAgain() {
+        run(
+                RARELY,
+                () -> {
+                    loseFollowersEntriesWhileLeaderIsDown();
+                    await(() -> hasStoredItsList(follower));
+                    assertThat(follower.shutDown()).isTrue();
+                    String name = SegmentStreams.streamOf(segment);
+                    forEachFileWith(
+                            follower,
+                            name,
+                            (file, at) -> {
+                                if (file.startsWith(Machine.LOG.resolve("streams"))) {
+                                    follower.disk().flipBit(file, 8L * at);
+                                }
+                            });
+                    follower.start();
+
+                    assertThat(store(follower).orElseThrow().replicas().unsure().isUnlimited())
+                            .isTrue();
+                    assertWaitsFor(leader, follower);
                 });
     }
 
@@ -140,7 +309,7 @@ final class ScriptedUnsureReplicaTest {
                 () -> {
                     script.append(ENTRIES);
                     third.kill();
-                    leader.running().orElseThrow().refusePeers(Verb.ROLL, ErrorCode.NO_LEADER);
+                    leader.running().orElseThrow().refusePeers(Verb.ROLLSEG, ErrorCode.NO_LEADER);
                     loseUnsyncedWrites(follower);
                     follower.start();
                     await(() -> follower.listening().isPresent());
@@ -366,11 +535,35 @@ final class ScriptedUnsureReplicaTest {
                         machine.disk().crashKeeping(false), before.logStamp(), before.identity()));
     }
 
+    /** The journal may have a second copy of the bytes. */
+    private static void flipEverywhere(Machine machine, String text) {
+        forEachFileWith(machine, text, (file, at) -> machine.disk().flipBit(file, 8L * at));
+    }
+
+    private static void forEachFileWith(Machine machine, String text, ObjIntConsumer<Path> fault) {
+        machine.disk()
+                .files(file -> file.startsWith(Machine.LOG))
+                .forEach(
+                        (file, bytes) -> {
+                            int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(text);
+                            if (at >= 0) {
+                                fault.accept(file, at);
+                            }
+                        });
+    }
+
+    private List<StoredSegment> recoveriesThatNeed(Machine machine) {
+        var replication = third.running().orElseThrow().plane().membership().replication();
+        return script.clients.await(
+                Future.fromCompletionStage(replication.recoveriesThatNeed(machine.id)));
+    }
+
     private void assertWaitsFor(Machine intact, Machine unsure) {
-        time.runFor(STALL_MILLIS);
+        time.runUntil(() -> !script.stalls().isEmpty(), 2 * STALL_MILLIS);
         assertThat(state()).isEqualTo(SegmentState.SEALING);
         for (Node node : script.cluster.serving()) {
-            assertThat(node.health().verdict().reasons())
+            List<HealthReason> reasons = node.health().verdict().reasons();
+            assertThat(reasons)
                     .filteredOn(reason -> reason.code() == HealthCode.SEAL_STALLED)
                     .map(HealthReason::message)
                     .singleElement()

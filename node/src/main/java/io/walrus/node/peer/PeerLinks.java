@@ -181,9 +181,10 @@ public final class PeerLinks {
                 .exceptionally(malformed -> new JsonObject());
     }
 
-    /** Asks a leader to roll its segment over; always completes. */
-    public CompletionStage<Reply> roll(NodeMetadata leader, String topic, long topicId) {
-        return ask(leader, new PinnedCommand(topicId, 0, new Command.Roll(topic)));
+    /** Asks a leader to roll its segment over, and completes with whether it has agreed. */
+    public CompletionStage<Boolean> roll(NodeMetadata leader, String topic, long topicId) {
+        return ask(leader, new PinnedCommand(topicId, 0, new Command.Roll(topic)))
+                .thenApply(Reply.Ok.class::isInstance);
     }
 
     /** Sends a request that is not about a topic; always completes. */

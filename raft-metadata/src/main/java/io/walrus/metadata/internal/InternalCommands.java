@@ -1,6 +1,11 @@
 package io.walrus.metadata.internal;
 
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.SegmentId;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -8,6 +13,27 @@ import java.util.stream.Stream;
  * the Raft log, so it must never change once it is released.
  */
 public final class InternalCommands {
+
+    /**
+     * Records that a sealing segment may end before entries which only a former member has ({@link
+     * Loss#TAIL}). A recovery proposes it if the remaining replicas are damaged or unsure, which
+     * the metadata does not know. It changes nothing once the segment is sealed.
+     */
+    public record GiveUpTail(SegmentId segment, long topicId) implements MetadataCommand.Internal {
+        public GiveUpTail {
+            Objects.requireNonNull(segment, "segment");
+        }
+
+        @Override
+        public Optional<String> about() {
+            return Optional.of(segment.topic());
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.INTEGRITY;
+        }
+    }
 
     private InternalCommands() {}
 

@@ -33,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -233,7 +234,41 @@ public final class RaftMembershipChanges implements MembershipChanges {
         if (force) {
             return giveUpThoseOf(nodeId, "node " + nodeId + " is drained and has not left");
         }
-        return isCopied ? copyToOthers() : done(Reply.ok());
+        return unlessAwaited(
+                nodeId,
+                awaited -> undrainThen(onlyCopy("it may hold the only intact copy of " + awaited)),
+                () -> isCopied ? copyToOthers() : done(Reply.ok()));
+    }
+
+    /** The metadata does not know which replicas are damaged or unsure, so they are asked. */
+    private CompletionStage<Reply> unlessAwaited(
+            int node,
+            Function<String, CompletionStage<Reply>> refusal,
+            Supplier<CompletionStage<Reply>> change) {
+        return ours(parts.replication().recoveriesThatNeed(node))
+                .thenApply(
+                        needed ->
+                                needed.stream()
+                                        .map(one -> one.topic() + " " + one.number())
+                                        .toList())
+                .handle(
+                        (awaited, failure) -> {
+                            if (failure != null) {
+                                return done(notChecked(node, failure));
+                            }
+                            return awaited.isEmpty()
+                                    ? change.get()
+                                    : refusal.apply(counted(awaited));
+                        })
+                .thenCompose(reply -> reply);
+    }
+
+    private static Reply notChecked(int node, Throwable failure) {
+        return Reason.UNFINISHED
+                .refusal(
+                        "could not check whether a recovery needs node %d, so it is still a member; try again: %s"
+                                .formatted(node, Refusals.of(failure).message()))
+                .reply();
     }
 
     private CompletionStage<Reply> leaveUnless(Reply copied, boolean force) {
@@ -284,6 +319,15 @@ public final class RaftMembershipChanges implements MembershipChanges {
         if (metadata.liveNodes().contains(node)) {
             return done(isAlive(node));
         }
+        return force
+                ? removeDead(node, true)
+                : unlessAwaited(
+                        node,
+                        awaited -> done(isNeeded(node, awaited)),
+                        () -> removeDead(node, false));
+    }
+
+    private CompletionStage<Reply> removeDead(int node, boolean force) {
         return ours(parts.losses().beforeRemoval(node, force))
                 .thenCompose(prepared -> untilDone(() -> removeOnce(node, force), LEAVE_TRIES_MAX))
                 .thenCompose(outcome -> ours(metadata.catchUp()).thenApply(seen -> outcome))
@@ -327,6 +371,16 @@ public final class RaftMembershipChanges implements MembershipChanges {
                         .formatted(node));
     }
 
+    private static Reply isNeeded(int node, String segments) {
+        return new Reply.Err(
+                ErrorCode.ONLY_COPY,
+                ("node %d holds the only copy of %s, or may have acknowledged"
+                                + " entries in them that the other nodes lack; start it to"
+                                + " read those entries. Alternatively, %s"
+                                + " them up")
+                        .formatted(node, segments, Advice.FORCE_REMOVE.about(node)));
+    }
+
     private Reply removedOr(int node, Outcome outcome) {
         if (outcome.isApplied() || metadata.view().node(node).isEmpty()) {
             return Reply.ok();
@@ -334,17 +388,7 @@ public final class RaftMembershipChanges implements MembershipChanges {
         if (outcome instanceof Outcome.Refused refused) {
             return switch (refused.code()) {
                 case NODE_ALIVE -> isAlive(node);
-                case ONLY_COPY ->
-                        new Reply.Err(
-                                ErrorCode.ONLY_COPY,
-                                ("node %d holds the only copy of %s, or may have acknowledged"
-                                                + " entries in them that the other nodes lack; start it to"
-                                                + " read those entries. Alternatively, %s"
-                                                + " them up")
-                                        .formatted(
-                                                node,
-                                                refused.found(),
-                                                Advice.FORCE_REMOVE.about(node)));
+                case ONLY_COPY -> isNeeded(node, refused.found());
                 default -> Reason.UNFINISHED.refusal(refused.message()).reply();
             };
         }

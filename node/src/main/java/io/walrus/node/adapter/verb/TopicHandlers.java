@@ -17,6 +17,7 @@ import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
+import io.walrus.protocol.internal.RollSegment;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -60,6 +61,10 @@ public final class TopicHandlers implements VerbTable.Feature {
                 (it, call) ->
                         call.as(ReplyCodecs.VERBATIM).completeWith(create(it, call.chargedUser())));
         verbs.onLeader(Command.Roll.class, ReplyCodecs.DONE, this::roll);
+        verbs.onAnyNode(
+                RollSegment.class,
+                ReplyCodecs.DONE,
+                (topic, it) -> rollover.start(StoredSegment.of(topic, it.segment())));
         verbs.onAnyNode(
                 Command.Reads.class,
                 ReplyCodecs.DONE,

@@ -1,6 +1,7 @@
 package io.walrus.node.segment.replica;
 
 import static io.walrus.node.segment.replica.SegmentRecovery.nodesOf;
+import static io.walrus.node.segment.replica.SegmentRecovery.unsureAmong;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
@@ -14,7 +15,9 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.internal.InternalCommands;
 import io.walrus.node.segment.Reason;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Stages;
@@ -180,16 +183,40 @@ final class RecoveryRun {
         SegmentRecovery found = SegmentRecovery.from(told, segment.answersNeeded());
         SealQuorum.Targets targets =
                 SealTargets.withSpares(metadata::view, segment, nodesOf(told), liveNodes);
-        return SealQuorum.of(
-                        links,
-                        stored,
-                        segment.state(),
-                        found.count(),
-                        found.source().node(),
-                        targets,
-                        work)
+        return recordIfLost(told)
+                .thenCompose(
+                        recorded ->
+                                SealQuorum.of(
+                                        links,
+                                        stored,
+                                        segment.state(),
+                                        found.count(),
+                                        found.source().node(),
+                                        targets,
+                                        work))
                 .thenCompose(holders -> propose(found, holders))
                 .thenApply(outcome -> warnIfIncomplete(outcome, found, told));
+    }
+
+    /**
+     * A replica that has left may have acknowledged entries that the others lack, and sets them
+     * aside on its return only if the loss is recorded. That comes before any replica is sealed,
+     * since the next recovery would trust a sealed one.
+     */
+    private CompletionStage<Void> recordIfLost(List<SegmentRecovery.Answer> told) {
+        if (told.size() == segment.replicas().size()
+                || SegmentRecovery.hasAllEntries(segment, told)
+                || metadata.view().featureLevel() < FeatureLevel.INTEGRITY) {
+            return CompletableFuture.completedStage(null);
+        }
+        return metadata.propose(new InternalCommands.GiveUpTail(stored.id(), topic.id()))
+                .thenCompose(
+                        outcome ->
+                                outcome.isApplied()
+                                        ? CompletableFuture.completedStage(null)
+                                        : Refusals.failed(
+                                                Refusals.of(
+                                                        outcome, "the recovery will be repeated")));
     }
 
     /** Health quotes this text once the seal has stalled. */
@@ -213,14 +240,6 @@ final class RecoveryRun {
                         silent.stream()
                                 .map("'walrus node remove %s --force'"::formatted)
                                 .collect(Collectors.joining(" and ")));
-    }
-
-    private static List<Integer> unsureAmong(List<SegmentRecovery.Answer> told) {
-        List<SegmentRecovery.Answer> witnesses = SegmentRecovery.witnesses(told);
-        return nodesOf(
-                told.stream()
-                        .filter(one -> !witnesses.contains(one) || !one.isCursorSure())
-                        .toList());
     }
 
     private static String named(List<Integer> nodes) {

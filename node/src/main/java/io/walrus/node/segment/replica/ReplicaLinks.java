@@ -23,6 +23,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.RollSegment;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -152,6 +153,11 @@ final class ReplicaLinks {
         return ask(replica.node(), segment, request)
                 .thenApply(
                         reply -> SegmentRecovery.Answer.of(replica, ((Reply.Json) reply).text()));
+    }
+
+    /** Makes a leader roll its segment over. An earlier release fails with {@code NO_COMMAND}. */
+    CompletionStage<?> roll(int leader, StoredSegment segment) {
+        return ask(leader, segment, new RollSegment(segment.topic().name(), segment.number()));
     }
 
     /** Makes a node copy a segment from the source, and seal it. */

@@ -25,7 +25,6 @@ import io.walrus.node.task.PendingSets;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.Stalls;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Reply;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -151,6 +150,11 @@ public final class Replication implements Replicas, MaintainedPart {
         return decommission.begin();
     }
 
+    /** Lists the segments that only that node can recover in full; see {@link RemovalCheck}. */
+    public CompletionStage<List<StoredSegment>> recoveriesThatNeed(int node) {
+        return new RemovalCheck(links, liveWithSelf(), node).segmentsInNeed();
+    }
+
     /** How many segments have to be copied before this node may leave. */
     public long toCopy() {
         return decommission.left();
@@ -191,13 +195,20 @@ public final class Replication implements Replicas, MaintainedPart {
 
     /** Asks the leader of an open segment to roll it over, and completes with whether it agreed. */
     CompletionStage<Boolean> askToRoll(StoredSegment segment, int leader) {
-        StoredTopic topic = segment.topic();
+        return links.roll(leader, segment)
+                .thenApply(rolled -> true)
+                .exceptionallyCompose(
+                        failure ->
+                                Refusals.of(failure).code() == ErrorCode.NO_COMMAND
+                                        ? askEarlierReleaseToRoll(segment.topic(), leader)
+                                        : CompletableFuture.completedStage(false));
+    }
+
+    /** It rolls over whichever segment is open, unless that is empty. */
+    private CompletionStage<Boolean> askEarlierReleaseToRoll(StoredTopic topic, int leader) {
         return metadata.view()
                 .node(leader)
-                .map(
-                        node ->
-                                peers.roll(node, topic.name(), topic.id())
-                                        .thenApply(Reply.Ok.class::isInstance))
+                .map(node -> peers.roll(node, topic.name(), topic.id()))
                 .orElseGet(() -> CompletableFuture.completedStage(false));
     }
 

@@ -120,7 +120,16 @@ public record SegmentRecovery(long count, Replica source, CursorPosition cursor)
         return segment.isWholeAt(nodesOf(witnesses(answers)));
     }
 
-    static List<Answer> witnesses(Collection<Answer> answers) {
+    /** The nodes that may have confirmed entries or cursor positions that the answers lack. */
+    static List<Integer> unsureAmong(Collection<Answer> answers) {
+        List<Answer> witnesses = witnesses(answers);
+        return nodesOf(
+                answers.stream()
+                        .filter(one -> !witnesses.contains(one) || !one.isCursorSure())
+                        .toList());
+    }
+
+    private static List<Answer> witnesses(Collection<Answer> answers) {
         long readable = firstUnreadable(answers);
         return answers.stream()
                 .filter(answer -> answer.isEndSure() && answer.count() <= readable)
