@@ -24,6 +24,7 @@ import io.walrus.metadata.raft.replication.CatchUps;
 import io.walrus.metadata.raft.replication.FeatureGate;
 import io.walrus.metadata.raft.replication.KnownMembers;
 import io.walrus.metadata.raft.replication.LeaderContacts;
+import io.walrus.metadata.raft.replication.LogReports;
 import io.walrus.metadata.raft.replication.MemberThreads;
 import io.walrus.metadata.raft.replication.MetadataStateMachine;
 import io.walrus.metadata.raft.replication.PendingRequests;
@@ -68,6 +69,7 @@ public final class ClusterMember {
     public final LeaseKeeper lease;
     public final Proposer proposer;
     final RemovalCheck removalCheck;
+    final LogReports logReports;
     public final MemberRequests requests;
     final KnownMembers members;
     private final DrainRequest drainRequest;
@@ -207,6 +209,8 @@ public final class ClusterMember {
         this.removalCheck =
                 new RemovalCheck(
                         identity, raftNode, members, options, executor, port, published, address);
+        this.logReports =
+                new LogReports(identity.nodeId(), raftNode, members, port, executor, onFailure);
         this.pending = new PendingRequests(executor);
         this.catchUps = new CatchUps(raftNode, pending, executor, options.proposalTimeoutMillis());
         this.requests =
@@ -229,7 +233,8 @@ public final class ClusterMember {
      */
     void start() {
         new PortRpcServer(port, contacts::note).register();
-        raftNode.start();
+        raftNode.start(members);
+        logReports.register();
         port.handleOnEventLoop(PortNames.PROPOSE, call -> executor.execute(() -> proposed(call)));
         port.handleOnEventLoop(PortNames.HEARTBEAT, heartbeats::received);
         port.handle(PortNames.EARLIER_LEADER, earlierLeaders::asked);

@@ -338,7 +338,7 @@ public final class MemberLifecycle {
             try {
                 started.start();
                 started.raftNode.readRegistrations(witness::logged);
-                store.loaded(started.raftNode.lastLogIndex());
+                store.loaded(started.raftNode.lastLogIndex(), started.raftNode.wasUnsureAtStart());
             } catch (MetadataStartException e) {
                 throw failure.isCompletedExceptionally() ? withCause(e, failure) : e;
             } finally {
@@ -371,6 +371,7 @@ public final class MemberLifecycle {
                 options.heartbeatMillis(),
                 started::tick,
                 started::keepElectionTimer,
+                started.logReports::tick,
                 () ->
                         started.removalCheck.tick(
                                 this::mayHaveBeenRemoved, this::fail, () -> rejoin(started, node)));
@@ -381,6 +382,7 @@ public final class MemberLifecycle {
                         started.raftNode,
                         started.requests,
                         started.removalCheck,
+                        started.logReports,
                         node,
                         this::mayAskToBeLetIn,
                         published,

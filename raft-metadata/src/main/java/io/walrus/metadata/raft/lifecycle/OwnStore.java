@@ -58,8 +58,8 @@ final class OwnStore {
     }
 
     /** The Raft log is loaded. From now on this member's hellos describe its directory. */
-    void loaded(long lastLogIndex) {
-        origin = Optional.of(new Hello.Origin(boots, lastLogIndex));
+    void loaded(long lastLogIndex, boolean isUnsure) {
+        origin = Optional.of(new Hello.Origin(boots, lastLogIndex, isUnsure));
     }
 
     /** Returns what the directory held when this boot began; empty until it is loaded. */

@@ -26,9 +26,14 @@ public final class RaftGossip implements MemberGossip {
         memberOf = accessor;
     }
 
+    /** Returns the member of a {@code RaftMetadata}, or null while it knows no cluster. */
+    static @Nullable ClusterMember memberOf(MetadataService metadata) {
+        return Objects.requireNonNull(memberOf).apply(metadata);
+    }
+
     /** Takes the member from a {@code RaftMetadata}. */
     public RaftGossip(MetadataService metadata) {
-        this.member = Objects.requireNonNull(memberOf).apply(metadata);
+        this.member = Objects.requireNonNull(memberOf(metadata));
     }
 
     @Override

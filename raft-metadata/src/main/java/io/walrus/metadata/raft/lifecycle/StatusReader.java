@@ -1,8 +1,10 @@
 package io.walrus.metadata.raft.lifecycle;
 
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.metadata.raft.replication.LogReports;
 import io.walrus.metadata.raft.transport.PortMessages;
 import java.util.List;
 import java.util.SortedMap;
@@ -37,6 +39,12 @@ public final class StatusReader {
                 new TreeMap<>(standing.replicatedIndex()),
                 featureLevels(member, view),
                 member.port.encryptionByNode());
+    }
+
+    /** See {@link LogReports#waits}. Takes a {@code RaftMetadata}. */
+    public static SortedMap<Integer, String> unsureVoters(MetadataService metadata) {
+        ClusterMember member = RaftGossip.memberOf(metadata);
+        return member == null ? new TreeMap<>() : member.logReports.waits();
     }
 
     private static SortedMap<Integer, Integer> featureLevels(

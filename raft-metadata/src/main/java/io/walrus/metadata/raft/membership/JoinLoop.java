@@ -2,6 +2,7 @@ package io.walrus.metadata.raft.membership;
 
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.raft.CopiedDirectoryException;
+import io.walrus.metadata.raft.replication.LogReports;
 import io.walrus.metadata.raft.replication.PublishedView;
 import io.walrus.metadata.raft.replication.RaftNode;
 import io.walrus.metadata.raft.replication.SingleThreadExecutor;
@@ -30,6 +31,7 @@ public final class JoinLoop {
     private final RaftNode raftNode;
     private final MemberRequests requests;
     private final RemovalCheck removalCheck;
+    private final LogReports logReports;
     private final NodeMetadata self;
     private final BooleanSupplier mayAskToBeLetIn;
     private final PublishedView published;
@@ -42,6 +44,7 @@ public final class JoinLoop {
             RaftNode raftNode,
             MemberRequests requests,
             RemovalCheck removalCheck,
+            LogReports logReports,
             NodeMetadata self,
             BooleanSupplier mayAskToBeLetIn,
             PublishedView published,
@@ -51,6 +54,7 @@ public final class JoinLoop {
         this.raftNode = raftNode;
         this.requests = requests;
         this.removalCheck = removalCheck;
+        this.logReports = logReports;
         this.self = self;
         this.mayAskToBeLetIn = mayAskToBeLetIn;
         this.published = published;
@@ -107,8 +111,9 @@ public final class JoinLoop {
         };
     }
 
+    /** Stays silent while an unsure voter is the reason, which {@link LogReports} explains. */
     private void tellNowAndThen(String detail) {
-        if (attempts % TOLD_EVERY == 0) {
+        if (attempts % TOLD_EVERY == 0 && logReports.waits().isEmpty()) {
             LOG.log(
                     System.Logger.Level.WARNING,
                     "Node {0} has not joined the cluster yet: {1}",

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
  * <p>A boot is known from the state, from an earlier hello, or from this member's Raft log, which
  * is not applied until there is a leader. A copy that was taken while the node ran has the latest
  * boot; it is recognised if its Raft log lacks committed entries that it confirmed to this member.
+ * That does not apply to an {@link UnsureVoter}, which knows of its loss and catches up.
  *
  * <p>Any thread. The instance's lock guards the maps.
  */
@@ -115,6 +116,7 @@ public final class BootWitness {
         }
         Progress confirmed = progress.get(storeId);
         if (confirmed == null
+                || origin.isUnsure()
                 || confirmed.boot() == hello.boot()
                 || confirmed.kept() <= origin.lastLogIndex()) {
             return Optional.empty();

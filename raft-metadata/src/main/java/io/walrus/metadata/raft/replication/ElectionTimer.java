@@ -49,13 +49,13 @@ final class ElectionTimer {
         }
     }
 
-    private static Field fieldOfNode(String name) throws NoSuchFieldException {
+    static Field fieldOfNode(String name) throws NoSuchFieldException {
         Field field = NodeImpl.class.getDeclaredField(name);
         field.setAccessible(true);
         return field;
     }
 
-    private static IllegalStateException unknownRelease(ReflectiveOperationException cause) {
+    static IllegalStateException unknownRelease(ReflectiveOperationException cause) {
         return new IllegalStateException(
                 "this JRaft version lacks a field that Walrus needs; use the"
                         + " version that Walrus depends on",

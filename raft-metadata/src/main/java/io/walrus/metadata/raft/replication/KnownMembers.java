@@ -14,11 +14,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Where each member of this node's cluster is, and what it understands: from the state, from proved
@@ -178,6 +181,25 @@ public final class KnownMembers {
         published.view().nodes().values().forEach(node -> all.add(addressOf(node.raftName())));
         byStore.values().stream().filter(this::isNotReplaced).map(Known::address).forEach(all::add);
         return all;
+    }
+
+    /** Returns the Raft names of all who are known here, which may include former members. */
+    Set<String> raftNames() {
+        return all().map(Known::raftName).collect(Collectors.toSet());
+    }
+
+    /** Returns what a message calls the member with that Raft name, such as "node 3". */
+    String describe(String raftName) {
+        return all().filter(known -> known.raftName().equals(raftName))
+                .findFirst()
+                .map(known -> "node " + known.nodeId())
+                .orElse("the node at " + raftName);
+    }
+
+    private Stream<Known> all() {
+        return Stream.concat(
+                published.view().nodes().values().stream().map(this::registered),
+                byStore.values().stream().filter(this::isNotReplaced));
     }
 
     /** The level that the store's last process understood; empty if it was never heard here. */

@@ -5,6 +5,7 @@ import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.core.StateMachineAdapter;
+import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.error.RaftException;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
@@ -14,6 +15,7 @@ import io.walrus.metadata.Outcome;
 import io.walrus.metadata.Proposal;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.codec.MetadataCodec;
+import io.walrus.metadata.raft.replication.UnsureVoter.LogEnd;
 import io.walrus.metadata.raft.storage.FileLogStorage;
 import io.walrus.metadata.raft.storage.Shortage;
 import io.walrus.metadata.raft.storage.StateFile;
@@ -49,7 +51,7 @@ public final class MetadataStateMachine extends StateMachineAdapter {
     private final MetadataCodec codec = new MetadataCodec();
     private final StateFile stateFile = new StateFile();
     private volatile long leaderTerm = -1;
-    private volatile long appliedIndex;
+    private volatile LogEnd applied = new LogEnd(0, 0);
     private volatile long snapshotIndex;
     private volatile long snapshotVersion;
     private volatile Configuration members = new Configuration();
@@ -77,12 +79,24 @@ public final class MetadataStateMachine extends StateMachineAdapter {
     }
 
     public long appliedIndex() {
-        return appliedIndex;
+        return applied.index();
+    }
+
+    /** Returns whether the state has that store. */
+    boolean hasRegistered(String storeId) {
+        return published.view().nodes().values().stream()
+                .anyMatch(node -> node.storeId().equals(storeId));
+    }
+
+    /** The last entry that has changed the state. */
+    LogEnd applied() {
+        return applied;
     }
 
     /** The number of commands, or of entries if that is larger, that a restart would replay. */
     public long sinceSnapshot() {
-        return Math.max(appliedIndex - snapshotIndex, published.view().version() - snapshotVersion);
+        return Math.max(
+                appliedIndex() - snapshotIndex, published.view().version() - snapshotVersion);
     }
 
     /** The newest committed membership this node knows of; empty at first. */
@@ -97,12 +111,12 @@ public final class MetadataStateMachine extends StateMachineAdapter {
             while (entries.hasNext()) {
                 // The library may hand a batch out twice after an error: what is applied stays
                 // applied once.
-                if (entries.getIndex() > appliedIndex) {
+                if (entries.getIndex() > appliedIndex()) {
                     if (leaderTerm >= 0) {
                         notices.committed(entries.getTerm(), entries.getIndex());
                     }
                     state = applyOne(state, entries);
-                    appliedIndex = entries.getIndex();
+                    applied = new LogEnd(entries.getTerm(), entries.getIndex());
                 }
                 entries.next();
             }
@@ -165,7 +179,7 @@ public final class MetadataStateMachine extends StateMachineAdapter {
     @Override
     public void onSnapshotSave(SnapshotWriter writer, Closure done) {
         ClusterMetadata captured = published.view();
-        long index = appliedIndex;
+        long index = appliedIndex();
         snapshotWriter.execute(
                 () -> {
                     Status status = Status.OK();
@@ -200,10 +214,10 @@ public final class MetadataStateMachine extends StateMachineAdapter {
     public boolean onSnapshotLoad(SnapshotReader reader) {
         try {
             ClusterMetadata loaded = stateFile.read(Path.of(reader.getPath(), StateFile.NAME));
-            long index = reader.load().getLastIncludedIndex();
+            SnapshotMeta meta = reader.load();
             published.publish(loaded);
-            appliedIndex = index;
-            snapshotIndex = index;
+            applied = new LogEnd(meta.getLastIncludedTerm(), meta.getLastIncludedIndex());
+            snapshotIndex = applied.index();
             snapshotVersion = loaded.version();
             return true;
         } catch (IOException | RuntimeException e) {

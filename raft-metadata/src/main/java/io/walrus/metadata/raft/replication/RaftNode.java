@@ -27,6 +27,8 @@ import io.walrus.metadata.Proposal;
 import io.walrus.metadata.codec.MetadataCodec;
 import io.walrus.metadata.raft.MetadataStartException;
 import io.walrus.metadata.raft.RaftMetadataOptions;
+import io.walrus.metadata.raft.replication.UnsureVoter.Log;
+import io.walrus.metadata.raft.replication.UnsureVoter.LogEnd;
 import io.walrus.metadata.raft.storage.FileLogStorage;
 import io.walrus.metadata.raft.storage.FileSnapshotStorage;
 import io.walrus.metadata.raft.storage.FileVoteStorage;
@@ -39,6 +41,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -71,6 +74,11 @@ public final class RaftNode {
         SendBuffers.stopPooling();
     }
 
+    /** Receives the log's end that a member has shown in a pre-vote, on a thread of the port. */
+    interface PreVoteListener {
+        void heard(String member, long term, LogEnd end);
+    }
+
     private final StoreIdentity identity;
     private final PeerId self;
     private final MetadataStateMachine stateMachine;
@@ -78,11 +86,15 @@ public final class RaftNode {
     private final FileLogStorage log;
     private final FileVoteStorage votes;
     private final PreVotes preVotes;
+    private final VoteGuard guard;
+    private final MemberDirectory directory;
+    private final DivergenceCheck divergence;
     private final FileSnapshotStorage snapshots;
     private final Executor work;
     private final FixedThreadsExecutorGroup appendThreads;
     private final PortNodeOptions options;
     private volatile long lastLogIndex;
+    private volatile boolean isRegistered;
     private volatile Configuration newestMembers = new Configuration();
     private volatile long begunTerm = NONE_BEGUN;
     private ResponsiveNode node;
@@ -98,35 +110,108 @@ public final class RaftNode {
             Executor work,
             Consumer<Throwable> onFailure) {
         this.work = work;
+        this.directory = directory;
+        this.isRegistered = identity.stage() != StoreIdentity.Stage.JOINING;
         this.identity = identity;
         this.self = peer(identity.raftAddress());
         this.stateMachine = stateMachine;
         this.votes = new FileVoteStorage(directory.vote(), onFailure);
+        this.divergence =
+                new DivergenceCheck(
+                        stateMachine::applied, votes::getTerm, directory.path(), onFailure);
         this.preVotes = new PreVotes(settings.electionTimeoutMillis(), Utils::monotonicMs);
         this.appendThreads =
                 DefaultFixedThreadsExecutorGroupFactory.INSTANCE.newExecutorGroup(
                         2, "metadata-send-" + identity.nodeId() + "-", 10_000, true);
         this.log = new FileLogStorage(directory.log(), LOG_FILE_BYTES_MAX, onFailure);
+        this.guard = new VoteGuard(log.unsureMark(), this::isRegistered);
         RaftOptions raft = raftOptions(settings);
         this.snapshots = new FileSnapshotStorage(directory.snapshots(), raft);
         this.options = nodeOptions(settings, raft, new PortNodeOptions(port, notices), directory);
     }
 
     /** Loads the state on disk and takes part; blocking. */
-    public void start() {
+    public void start(KnownMembers known) {
         // The library cannot be stopped again when its log fails to open, and says of no part why:
         // so that is tried before it starts.
         votes.requireTerm(log.check());
         snapshots.check();
+        if (log.unsureMark().isSet()) {
+            SoleVoterCheck.run(identity, known, directory, log);
+        }
+        guard.start(name(), votes);
         NodeManager.getInstance().addAddress(self.getEndpoint());
         String group = GROUP_PREFIX + identity.clusterId();
         SuspendSignal.loadJRaftWithoutHandler();
-        node = new ResponsiveNode(group, self, votes, preVotes);
+        node = new ResponsiveNode(group, self, votes, preVotes, guard, divergence);
         if (!node.init(options)) {
             throw new MetadataStartException(
                     "the replicated log of " + identity.raftAddress() + " could not be started");
         }
         electionTimer = node.attachElectionTimer();
+        if (guard.isUnsure()) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    node.getCurrentConf().listPeers().equals(List.of(self))
+                            ? "Node {0} may have lost the end of its Raft log, and no other voter has a copy. It continues without the lost entries, so recent changes of the metadata may be missing"
+                            : "Node {0} may have lost the end of its Raft log. It will not vote until it has caught up with a leader, or has heard from every other voter",
+                    identity.nodeId());
+        }
+    }
+
+    /** A new store is usually known to be registered from its state. Otherwise this blocks. */
+    private boolean isRegistered() {
+        if (!isRegistered && stateMachine.hasRegistered(identity.storeId())) {
+            isRegistered = true;
+        }
+        if (!isRegistered) {
+            readRegistrations(
+                    registered -> {
+                        if (registered.storeId().equals(identity.storeId())) {
+                            isRegistered = true;
+                        }
+                    });
+        }
+        return isRegistered;
+    }
+
+    /** Returns whether this member's log may lack entries that it has confirmed. */
+    boolean isUnsure() {
+        return guard.isUnsure();
+    }
+
+    public boolean wasUnsureAtStart() {
+        return guard.wasUnsureAtStart();
+    }
+
+    /** Lets this member vote freely again, if its log is known to be complete. */
+    CompletableFuture<Void> clearMarkIfSure() {
+        return CompletableFuture.runAsync(
+                () -> node.syncedLog().ifPresent(guard::clearIfSure), work);
+    }
+
+    /** Returns nothing while JRaft waits for the disk. */
+    Optional<Log> log() {
+        return node.log();
+    }
+
+    /** See {@link UnsureVoter#heard}. */
+    void heard(String member, long term, Log reported) {
+        guard.heard(member, term, reported);
+    }
+
+    /** See {@link UnsureVoter#needed}. */
+    Set<String> needed(Log own) {
+        return guard.needed(own);
+    }
+
+    void onPreVoteWhileUnsure(PreVoteListener listener) {
+        node.onPreVoteWhileUnsure(listener);
+    }
+
+    /** Steps down into that term, if it is a later one; blocking. */
+    void enterTerm(long term) {
+        node.enterTerm(term);
     }
 
     /** Passes on the registrations in this member's log, applied or not; blocking. */

@@ -76,7 +76,8 @@ public final class UnsureVoter {
 
     /**
      * Returns the voters that have yet to report. The most up-to-date log decides who the voters
-     * are, because the lost entries may have changed them.
+     * are, because the lost entries may have changed them. JRaft makes every change through a joint
+     * configuration, so any commit beyond that log has left an entry on a majority of its voters.
      */
     public SortedSet<String> awaited(Log own) {
         var awaited = new TreeSet<>(best(own).voters());
@@ -85,10 +86,31 @@ public final class UnsureVoter {
         return awaited;
     }
 
+    /**
+     * Returns the voters without which this one stays unsure. Once all have reported, those are the
+     * ones with the most up-to-date log.
+     */
+    public SortedSet<String> needed(Log own) {
+        if (isSure(own)) {
+            return new TreeSet<>();
+        }
+        SortedSet<String> needed = awaited(own);
+        if (needed.isEmpty()) {
+            LogEnd best = best(own).end();
+            reports.entrySet().stream()
+                    .filter(report -> report.getValue().end().equals(best))
+                    .forEach(report -> needed.add(report.getKey()));
+        }
+        return needed;
+    }
+
     /** Returns whether the voter may give a vote or a pre-vote, if Raft's own rules allow it. */
     public boolean supports(LogEnd candidate, Log own) {
+        Log best = best(own);
+        // A log that has lost even its first configuration does not say whom to wait for.
+        boolean haveAllReported = !best.voters().isEmpty() && awaited(own).isEmpty();
         return candidate.term() >= firstSafeTerm
-                || (awaited(own).isEmpty() && candidate.compareTo(best(own).end()) >= 0);
+                || (haveAllReported && candidate.compareTo(best.end()) >= 0);
     }
 
     /**

@@ -27,8 +27,8 @@ import javax.crypto.spec.SecretKeySpec;
  * @param raftAddress where the speaker can be called; empty while it does not know
  * @param challenge the speaker's random challenge, which the other side has to answer; behind it,
  *     {@code ;key=value} for whatever the first release does not know, as that takes it for a part
- *     of the challenge: {@code level}, {@code boot}, {@code at}, {@code origin} and {@code
- *     outdated}
+ *     of the challenge: {@code level}, {@code boot}, {@code at}, {@code origin}, {@code unsure} and
+ *     {@code outdated}
  * @param proof the speaker's answer to the other side's challenge
  */
 public record Hello(
@@ -87,7 +87,7 @@ public record Hello(
 
     /** What the speaker's directory held when it started; empty if it does not say. */
     public Optional<Origin> origin() {
-        return first("origin").map(Origin::parse);
+        return first("origin").map(text -> Origin.parse(text, first("unsure").isPresent()));
     }
 
     /** The speaker's finding that this run of a store is an old copy, if it has made one. */
@@ -168,8 +168,9 @@ public record Hello(
      *
      * @param boots its boots, including the present one
      * @param lastLogIndex the last entry of its Raft log
+     * @param isUnsure whether the member knew that this log may have lost its end
      */
-    public record Origin(BootHistory boots, long lastLogIndex) {
+    public record Origin(BootHistory boots, long lastLogIndex, boolean isUnsure) {
 
         private String text() {
             return Stream.concat(Stream.of(lastLogIndex, boots.floor()), boots.recent().stream())
@@ -177,14 +178,15 @@ public record Hello(
                     .collect(Collectors.joining(","));
         }
 
-        private static Origin parse(String text) {
+        private static Origin parse(String text, boolean isUnsure) {
             List<Long> numbers = Arrays.stream(text.split(",")).map(Long::valueOf).toList();
             if (numbers.size() < 2) {
                 throw new IllegalArgumentException("expected a log index and boots, found " + text);
             }
             return new Origin(
                     new BootHistory(numbers.get(1), numbers.subList(2, numbers.size())),
-                    numbers.get(0));
+                    numbers.get(0),
+                    isUnsure);
         }
     }
 
@@ -251,6 +253,7 @@ public record Hello(
                     new StringBuilder(
                             ";level=" + featureLevel + ";boot=" + boot + ";at=" + address);
             origin.ifPresent(known -> fields.append(";origin=").append(known.text()));
+            origin.filter(Origin::isUnsure).ifPresent(unsure -> fields.append(";unsure=1"));
             findings.forEach(found -> fields.append(";outdated=").append(found.text()));
             return fields.toString();
         }

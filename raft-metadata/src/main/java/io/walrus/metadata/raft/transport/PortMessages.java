@@ -46,6 +46,28 @@ public final class PortMessages {
     /** So long ago or longer, and never again. A member that is not in that term yet fails. */
     public record EarlierLeaderReply(long agoNanos) {}
 
+    /**
+     * Asks where a member's Raft log ends.
+     *
+     * @param term the term that the member must enter first, unless it is in a later one
+     */
+    public record LogReportRequest(long term) {}
+
+    /**
+     * The end of a member's Raft log.
+     *
+     * @param term the member's term before it read its log
+     * @param voters the Raft names of the voters in that log, both old and new during a change
+     * @param needed the voters that it waits for; empty unless it may have lost entries
+     */
+    public record LogReport(
+            int nodeId,
+            long term,
+            long lastTerm,
+            long lastIndex,
+            List<String> voters,
+            List<String> needed) {}
+
     /** How the cluster stands, as its leader sees it. */
     public record GroupStatus(
             int leader,

@@ -19,6 +19,7 @@ public final class PortNames {
     public static final String PROPOSE = "walrus.propose";
     public static final String HEARTBEAT = "walrus.heartbeat";
     public static final String EARLIER_LEADER = "walrus.earlier-leader";
+    public static final String LOG_REPORT = "walrus.log-report";
     public static final String IS_MEMBER = "walrus.belonging";
     public static final String TRANSFER = "walrus.transfer";
 
