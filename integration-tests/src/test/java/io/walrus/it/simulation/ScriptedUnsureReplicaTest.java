@@ -108,6 +108,35 @@ final class ScriptedUnsureReplicaTest {
     }
 
     @Test
+    void entriesAfterTheOnlyCopysDamageAreSetAside() {
+        run(
+                FsyncPolicy.each(),
+                () -> {
+                    script.append(List.of("first"));
+                    third.kill();
+                    script.append(List.of("second", "third", "fourth"));
+                    leader.kill();
+                    assertThat(follower.shutDown()).isTrue();
+                    flipEverywhere(follower, "second");
+                    follower.start();
+                    third.start();
+                    assertWaitsFor(leader, follower);
+
+                    new LossFaults(script.clients).removeByForce(leader);
+
+                    awaitSeal();
+                    time.runFor(STALL_MILLIS);
+                    assertThat(script.read(follower)).containsExactly("first");
+                    assertThat(
+                                    store(follower)
+                                            .orElseThrow()
+                                            .setAside()
+                                            .list(script.cluster.consensus.state()))
+                            .containsExactly(new SetAsideCopies.Copy(segment, 1, 4));
+                });
+    }
+
+    @Test
     void sealedCopyThatTurnsOutShortIsReplaced() {
         run(
                 FsyncPolicy.each(),

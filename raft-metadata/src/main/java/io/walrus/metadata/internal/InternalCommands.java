@@ -15,9 +15,9 @@ import java.util.stream.Stream;
 public final class InternalCommands {
 
     /**
-     * Records that a sealing segment may end before entries which only a former member has ({@link
-     * Loss#TAIL}). A recovery proposes it if the remaining replicas are damaged or unsure, which
-     * the metadata does not know. It changes nothing once the segment is sealed.
+     * Records that a sealing segment may end before entries that only a former member has, or that
+     * follow damage ({@link Loss#TAIL}). A recovery proposes it, because the metadata does not know
+     * which replicas are damaged or unsure. It changes nothing once the segment is sealed.
      */
     public record GiveUpTail(SegmentId segment, long topicId) implements MetadataCommand.Internal {
         public GiveUpTail {

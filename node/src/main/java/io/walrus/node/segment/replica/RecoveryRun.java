@@ -183,7 +183,7 @@ final class RecoveryRun {
         SegmentRecovery found = SegmentRecovery.from(told, segment.answersNeeded());
         SealQuorum.Targets targets =
                 SealTargets.withSpares(metadata::view, segment, nodesOf(told), liveNodes);
-        return recordIfLost(told)
+        return recordIfLost(found, told)
                 .thenCompose(
                         recorded ->
                                 SealQuorum.of(
@@ -199,12 +199,16 @@ final class RecoveryRun {
     }
 
     /**
-     * A replica that has left may have acknowledged entries that the others lack, and sets them
-     * aside on its return only if the loss is recorded. That comes before any replica is sealed,
-     * since the next recovery would trust a sealed one.
+     * Acknowledged entries beyond the count may be on a replica that has left, or follow damage.
+     * Their replica sets them aside only if the loss is recorded. That comes before any replica is
+     * sealed, since the next recovery would trust a sealed one.
      */
-    private CompletionStage<Void> recordIfLost(List<SegmentRecovery.Answer> told) {
-        if (told.size() == segment.replicas().size()
+    private CompletionStage<Void> recordIfLost(
+            SegmentRecovery found, List<SegmentRecovery.Answer> told) {
+        boolean mayHaveTail =
+                told.size() < segment.replicas().size()
+                        || told.stream().anyMatch(answer -> answer.count() > found.count());
+        if (!mayHaveTail
                 || SegmentRecovery.hasAllEntries(segment, told)
                 || metadata.view().featureLevel() < FeatureLevel.INTEGRITY) {
             return CompletableFuture.completedStage(null);

@@ -233,8 +233,24 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
                         known.state() == SegmentState.OPEN
                                 ? known.leaderNode() == source
                                 : known.count().orElse(count) == count,
-                held -> copyBriefly(held, count, source),
+                held -> knowingItsLoss(held).thenCompose(known -> copyBriefly(held, count, source)),
                 catchUps::next);
+    }
+
+    /** A damaged copy may be deleted, unless its recovery has just recorded a lost tail. */
+    private CompletionStage<Void> knowingItsLoss(StoredSegment held) {
+        if (!store.replicas().isDamaged(held)) {
+            return CompletableFuture.completedStage(null);
+        }
+        return catchUps.next()
+                .thenCompose(
+                        isUpToDate ->
+                                isUpToDate
+                                        ? CompletableFuture.completedStage(null)
+                                        : CompletableFuture.failedStage(
+                                                Reason.STALE_VIEW.refusal(
+                                                        "this node needs the latest metadata to replace its damaged copy of "
+                                                                + held)));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.walrus.node.segment.replica;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.Loss;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.node.segment.Reason;
@@ -170,6 +171,10 @@ final class SegmentCopier {
     private CompletionStage<Void> copyUncompacted(
             StoredSegment segment, Copying copy, int from, Pace pace, boolean mayReplace) {
         long count = copy.count();
+        if (!mayReplace && hasLostTailAfterDamage(segment, count)) {
+            // The log cannot seal a damaged stream, and it takes no more entries anyway.
+            return requireWholeElsewhere(segment, count, from);
+        }
         return store.writers()
                 .fence(segment)
                 .thenCompose(
@@ -180,6 +185,13 @@ final class SegmentCopier {
                 .thenCompose(has -> preferBlocks(segment, copy, has, from, pace))
                 .thenCompose(has -> fetch(segment, copy, has, from, pace))
                 .thenCompose(fetched -> store.replicas().seal(segment, count));
+    }
+
+    /** Such a copy is set aside once the segment is sealed, so it must not be replaced before. */
+    private boolean hasLostTailAfterDamage(StoredSegment segment, long count) {
+        return store.replicas().isDamaged(segment)
+                && store.replicas().count(segment) > count
+                && links.known(segment).filter(known -> known.loss() == Loss.TAIL).isPresent();
     }
 
     /**
@@ -296,13 +308,18 @@ final class SegmentCopier {
      * if the segment is open, because its leader takes the count from its own log.
      */
     private CompletionStage<Void> clearDamaged(StoredSegment segment, long count, int from) {
-        RefusedException damaged = damaged(segment);
         if (links.known(segment).filter(known -> known.state() != SegmentState.OPEN).isEmpty()) {
-            return CompletableFuture.failedStage(damaged);
+            return CompletableFuture.failedStage(damaged(segment));
         }
-        return pieces.findWhole(segment, count, sources(segment, from), repairPace(() -> {}))
-                .exceptionallyCompose(failure -> CompletableFuture.failedStage(damaged))
+        return requireWholeElsewhere(segment, count, from)
                 .thenCompose(whole -> store.replicas().clear(segment));
+    }
+
+    private CompletionStage<Void> requireWholeElsewhere(
+            StoredSegment segment, long count, int from) {
+        return pieces.findWhole(segment, count, sources(segment, from), repairPace(() -> {}))
+                .exceptionallyCompose(failure -> CompletableFuture.failedStage(damaged(segment)))
+                .thenAccept(node -> {});
     }
 
     /**
