@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +54,11 @@ public final class Catalog implements Closeable {
     private final Optional<RecoveryReport.Cut> cut;
     private final int healed;
     private final Object forcing = new Object();
+
+    /** Held while the file is rewritten, and taken before the other two locks. */
+    private final Object rewriting = new Object();
+
+    private volatile ToLongFunction<String> labels = name -> 0;
     private long written;
     private volatile long durable;
     private volatile boolean isDirty;
@@ -205,6 +211,11 @@ public final class Catalog implements Closeable {
         state.skipIdsBelow(bound);
     }
 
+    /** Sets the function that returns the label of each new stream, given its name. */
+    public void labelWith(ToLongFunction<String> function) {
+        labels = function;
+    }
+
     /** Makes a stream, or answers with the one of that name. Not forced. */
     public synchronized StreamRecord create(String name) {
         StreamRecord there = state.stream(name);
@@ -214,7 +225,7 @@ public final class Catalog implements Closeable {
         write(
                 CatalogRecord.Kind.CREATED,
                 state.nextStreamId(),
-                0,
+                labels.applyAsLong(name),
                 name,
                 spareBytes(SPARE_BYTES_AFTER_CREATION));
         return state.stream(name);
@@ -376,12 +387,41 @@ public final class Catalog implements Closeable {
 
     /**
      * Replaces the file with one that has no obsolete records. Changes continue while most of it is
-     * written. Calls must not overlap.
+     * written.
      *
      * @throws WalException FAILED if it is unknown which file is the catalog; after any other
      *     failure, the old one stays in use
      */
     public void compact(Disk disk, Path dir, long nowMillis) {
+        rename(Map.of(), disk, dir, nowMillis);
+    }
+
+    /**
+     * Gives streams unused names, all in one durable step. It rewrites the file like {@link
+     * #compact}, and fails like it, so a rename needs no record that earlier releases cannot read.
+     *
+     * @param names the new names, by id
+     */
+    public void rename(Map<Long, String> names, Disk disk, Path dir, long nowMillis) {
+        synchronized (rewriting) {
+            rewrite(names, disk, dir, nowMillis);
+        }
+    }
+
+    private static CatalogRecord renamed(CatalogRecord record, Map<Long, String> names) {
+        String name = names.get(record.streamId());
+        return name == null || record.kind() != CatalogRecord.Kind.CREATED
+                ? record
+                : new CatalogRecord(
+                        record.kind(),
+                        record.sequence(),
+                        record.durable(),
+                        record.streamId(),
+                        record.number(),
+                        name);
+    }
+
+    private void rewrite(Map<Long, String> names, Disk disk, Path dir, long nowMillis) {
         List<CatalogRecord> live;
         long nextStreamId;
         long spareBytes;
@@ -394,11 +434,12 @@ public final class Catalog implements Closeable {
         }
         CatalogFile fresh = null;
         try {
-            fresh = CatalogFile.beside(disk, dir, live, nextStreamId, nowMillis);
+            List<CatalogRecord> records = live.stream().map(one -> renamed(one, names)).toList();
+            fresh = CatalogFile.beside(disk, dir, records, nextStreamId, nowMillis);
             fresh.reserve(spareBytes, spareBytes);
             fresh.force();
             synchronized (forcing) {
-                switchTo(fresh, live.size(), disk, dir);
+                switchTo(fresh, live.size(), names, disk, dir);
             }
         } catch (IOException refused) {
             Closeables.allAfter(refused, fresh, () -> CatalogFile.deleteTemporary(disk, dir));
@@ -413,7 +454,8 @@ public final class Catalog implements Closeable {
         }
     }
 
-    private synchronized void switchTo(CatalogFile fresh, long copied, Disk disk, Path dir)
+    private synchronized void switchTo(
+            CatalogFile fresh, long copied, Map<Long, String> names, Disk disk, Path dir)
             throws IOException {
         requireWorking();
         if (!sinceSnapshot.isEmpty()) {
@@ -429,6 +471,7 @@ public final class Catalog implements Closeable {
             throw fail("replace the catalog", failed);
         }
         file = fresh;
+        names.forEach(state::rename);
         written = copied + sinceSnapshot.size();
         durable = written;
         isDirty = false;

@@ -36,7 +36,7 @@ final class CatalogState {
         nextStreamId = Math.max(nextStreamId, id + 1);
         if (record.kind() == Kind.CREATED) {
             names.put(id, record.name());
-            byName.put(record.name(), StreamRecord.fresh(id, record.name()));
+            byName.put(record.name(), StreamRecord.fresh(id, record.name(), record.number()));
             return;
         }
         StreamRecord stream = stream(id);
@@ -63,6 +63,16 @@ final class CatalogState {
         SortedMap<String, Integer> freed = slots.remove(stream.id());
         if (freed != null) {
             freed.values().forEach(taken::clear);
+        }
+    }
+
+    /** Does nothing if there is no such stream. */
+    void rename(long id, String name) {
+        StreamRecord stream = stream(id);
+        if (stream != null) {
+            names.put(id, name);
+            byName.put(name, stream.named(name));
+            byName.remove(stream.name());
         }
     }
 
@@ -117,7 +127,7 @@ final class CatalogState {
     List<CatalogRecord> records() {
         List<CatalogRecord> all = new ArrayList<>();
         for (StreamRecord stream : byName.values()) {
-            add(all, Kind.CREATED, stream.id(), 0, stream.name());
+            add(all, Kind.CREATED, stream.id(), stream.label(), stream.name());
             if (stream.startOffset() > 0) {
                 add(all, Kind.TRUNCATED_BEFORE, stream.id(), stream.startOffset(), "");
             }

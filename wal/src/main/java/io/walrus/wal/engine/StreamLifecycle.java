@@ -1,6 +1,8 @@
 package io.walrus.wal.engine;
 
 import io.walrus.wal.WalException;
+import io.walrus.wal.WalOptions;
+import io.walrus.wal.catalog.StreamRecord;
 import io.walrus.wal.commit.Flusher;
 import io.walrus.wal.disk.Closeables;
 import io.walrus.wal.file.StreamFile;
@@ -13,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -21,6 +24,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -390,6 +394,57 @@ public final class StreamLifecycle {
         engine.catalog().replenish();
         engine.compactCatalogIfDue();
         engine.cleaner().soon();
+    }
+
+    /** Sets the function that returns the label of each new stream, given its name. */
+    public void labelWith(ToLongFunction<String> labels) {
+        engine.catalog().labelWith(labels);
+    }
+
+    /** Returns 0 for a stream that does not exist. */
+    public long labelOf(String topic) {
+        engine.health().requireOpen();
+        StreamRecord known = engine.catalog().streams().get(topic);
+        return known == null ? 0 : known.label();
+    }
+
+    /** Renames all of the streams or none. Durable when this returns. */
+    public void renameAll(Map<String, String> names) {
+        engine.whileOpen(() -> engine.flusher().call(() -> rename(names)));
+    }
+
+    /** Runs on the flusher, so that no deletion looks a stream up between its two names. */
+    private void rename(Map<String, String> names) {
+        Map<Stream, String> streams = new LinkedHashMap<>();
+        Map<Long, String> ids = new HashMap<>();
+        Set<String> taken = new HashSet<>();
+        names.forEach(
+                (from, to) -> {
+                    TopicNames.check(to, engine.options().topicNameLengthMax());
+                    if (engine.find(to) != null || !taken.add(to)) {
+                        throw new WalException(
+                                WalException.Kind.ILLEGAL_NAME,
+                                "expected an unused name for topic %s, got %s".formatted(from, to));
+                    }
+                    Stream stream = engine.openStream(from);
+                    streams.put(stream, to);
+                    ids.put(stream.id(), to);
+                });
+        WalOptions options = engine.options();
+        engine.changeCatalog(
+                () ->
+                        engine.catalog()
+                                .rename(
+                                        ids,
+                                        engine.disk(),
+                                        options.directory(),
+                                        options.clock().millis()));
+        streams.forEach(
+                (stream, to) -> {
+                    engine.streams().put(to, stream);
+                    engine.forget(stream);
+                    stream.renamed(to);
+                });
     }
 
     /** Creates streams with one sync at most, and returns the failures by topic name. */

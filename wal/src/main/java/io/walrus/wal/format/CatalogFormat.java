@@ -25,7 +25,8 @@ import java.util.Optional;
  * <p>The kinds of record are:
  *
  * <ul>
- *   <li>1: The topic is created with this name. Topic ids are never reused.
+ *   <li>1: The topic is created with this name, and {@code number} is its label, or 0. Topic ids
+ *       are never reused.
  *   <li>2: The topic is sealed, and {@code number} is its end offset.
  *   <li>3: The topic's entries before the offset {@code number} are removed.
  *   <li>4: The topic and its cursors are deleted.

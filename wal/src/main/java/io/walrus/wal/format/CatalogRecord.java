@@ -6,7 +6,7 @@ package io.walrus.wal.format;
  * @param sequence its number; they are dense and grow from record to record
  * @param durable all records up to this sequence were on disk when this one was written: a gap
  *     below it is damage, a gap above it is what a power cut may leave
- * @param number an end offset, a start offset or a cursor slot, by kind; 0 otherwise
+ * @param number a label, an end offset, a start offset or a cursor slot, by kind; 0 otherwise
  * @param name of the stream or cursor, by kind; empty otherwise
  */
 public record CatalogRecord(
@@ -14,7 +14,7 @@ public record CatalogRecord(
 
     /** What changed. The order is the number on disk, from 1: append only. */
     public enum Kind {
-        /** A stream exists: name. */
+        /** A stream exists: name, and number is its label. */
         CREATED,
         /** A stream takes no more: number is its end offset. */
         SEALED,

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class Stream implements FileIo.Ends {
 
     private final long id;
-    private final String name;
+    private volatile String name;
     private final StreamContext engine;
     private final FileChain chain;
 
@@ -644,6 +644,11 @@ public final class Stream implements FileIo.Ends {
 
     public String name() {
         return name;
+    }
+
+    /** Takes the name that the catalog has recorded. */
+    public void renamed(String other) {
+        name = other;
     }
 
     public FileChain chain() {
