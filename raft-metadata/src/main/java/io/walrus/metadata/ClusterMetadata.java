@@ -48,6 +48,8 @@ import org.pcollections.TreePSet;
  * @param listeners the addresses of the added listeners, by node id and name; see {@link
  *     #addressesOf}
  * @param tiering the object store, if the cluster has one
+ * @param deleted the deleted topics; empty below {@link FeatureLevel#INTEGRITY}; see {@link
+ *     #accountsFor}
  */
 public record ClusterMetadata(
         String clusterId,
@@ -67,7 +69,8 @@ public record ClusterMetadata(
         Optional<PendingRestore> restore,
         AccessPolicy access,
         SortedMap<Integer, Map<String, ListenerAddresses>> listeners,
-        Optional<Tiering> tiering) {
+        Optional<Tiering> tiering,
+        Optional<DeletedTopics> deleted) {
 
     /** The maximum number of replicas of a segment. */
     public static final int REPLICAS_MAX = 7;
@@ -186,8 +189,51 @@ public record ClusterMetadata(
                 Optional.empty());
     }
 
+    /** Creates a state without a record of deleted topics. */
+    public ClusterMetadata(
+            String clusterId,
+            long version,
+            int replicationFactor,
+            int ackQuorum,
+            int lastInitialLeader,
+            long epochFloor,
+            SortedMap<Integer, NodeMetadata> nodes,
+            SortedSet<Integer> draining,
+            SortedMap<String, TopicMetadata> topics,
+            SortedMap<Integer, ProposalHistory> proposals,
+            int featureLevel,
+            RetentionRule retention,
+            SortedMap<Integer, KafkaAddress> kafkaAddresses,
+            SortedMap<Integer, NodeTraits> traits,
+            Optional<PendingRestore> restore,
+            AccessPolicy access,
+            SortedMap<Integer, Map<String, ListenerAddresses>> listeners,
+            Optional<Tiering> tiering) {
+        this(
+                clusterId,
+                version,
+                replicationFactor,
+                ackQuorum,
+                lastInitialLeader,
+                epochFloor,
+                nodes,
+                draining,
+                topics,
+                proposals,
+                featureLevel,
+                retention,
+                kafkaAddresses,
+                traits,
+                restore,
+                access,
+                listeners,
+                tiering,
+                Optional.empty());
+    }
+
     public ClusterMetadata {
         Objects.requireNonNull(access, "access");
+        Objects.requireNonNull(deleted, "deleted");
         Objects.requireNonNull(clusterId, "clusterId");
         Objects.requireNonNull(retention, "retention");
         Objects.requireNonNull(restore, "restore");
@@ -370,8 +416,43 @@ public record ClusterMetadata(
      * or a pending restore has reserved the id.
      */
     public boolean mayAppearLater(long topicId) {
-        return topicId > version
-                || restore.filter(pending -> pending.reserves(topicId)).isPresent();
+        return topicId > version || isRestoring(topicId);
+    }
+
+    private boolean isRestoring(long topicId) {
+        return restore.filter(pending -> pending.reserves(topicId)).isPresent();
+    }
+
+    /**
+     * Returns whether the cluster has, is restoring, or may have deleted a partition with this
+     * stored name and id. If a current view returns false, that partition belongs to a history that
+     * the metadata has lost.
+     */
+    public boolean accountsFor(String name, long id) {
+        if (TopicCommands.topicWithId(this, name, id) != null || isRestoring(id)) {
+            return true;
+        }
+        return id <= version
+                && deleted.map(known -> known.mayInclude(TopicName.topicOf(name), id)).orElse(true);
+    }
+
+    /**
+     * Returns the {@linkplain SegmentMetadata#identity() identity} of a generation of a segment,
+     * including one that a pass of compaction or a restore is still writing. The result is 0 if
+     * this state has no such generation, or if it has no identity.
+     */
+    public long identityOf(SegmentId segment, long topicId, long generation) {
+        TopicMetadata topic = TopicCommands.topicWithId(this, segment.topic(), topicId);
+        if (topic == null) {
+            return isRestoring(topicId)
+                    ? Identities.ofRestore(this, restore.orElseThrow())
+                    : Identities.NONE;
+        }
+        CompactionState pass = topic.compaction().orElse(CompactionState.NONE);
+        return topic.segment(segment.number())
+                .filter(known -> known.generation() == generation)
+                .map(SegmentMetadata::identity)
+                .orElse(pass.generation() == generation ? pass.identity() : Identities.NONE);
     }
 
     /** Returns all partitions of a topic in order, or an empty list if there is no such topic. */
@@ -431,6 +512,9 @@ public record ClusterMetadata(
                 draft -> {
                     draft.version = version + 1;
                     draft.featureLevel = level;
+                    if (level >= FeatureLevel.INTEGRITY && deleted.isEmpty()) {
+                        draft.deleted = Optional.of(DeletedTopics.upTo(version));
+                    }
                 });
     }
 
@@ -457,6 +541,11 @@ public record ClusterMetadata(
 
     ClusterMetadata withAccess(AccessPolicy policy) {
         return edited(draft -> draft.access = policy);
+    }
+
+    /** Changes the record of deleted topics, if the cluster keeps one. */
+    ClusterMetadata withDeleted(UnaryOperator<DeletedTopics> change) {
+        return edited(draft -> draft.deleted = deleted.map(change));
     }
 
     ClusterMetadata withTiering(Tiering next) {
@@ -561,6 +650,7 @@ public record ClusterMetadata(
         SortedMap<Integer, Map<String, ListenerAddresses>> listeners =
                 ClusterMetadata.this.listeners;
         Optional<Tiering> tiering = ClusterMetadata.this.tiering;
+        Optional<DeletedTopics> deleted = ClusterMetadata.this.deleted;
 
         ClusterMetadata build() {
             return new ClusterMetadata(
@@ -581,7 +671,8 @@ public record ClusterMetadata(
                     restore,
                     access,
                     listeners,
-                    tiering);
+                    tiering,
+                    deleted);
         }
     }
 }

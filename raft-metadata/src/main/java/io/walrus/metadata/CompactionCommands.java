@@ -76,7 +76,14 @@ final class CompactionCommands {
         if (generation != passes.generation() + 1) {
             return otherPass(state, generation - 1, passes);
         }
-        var begun = new CompactionState(generation, true, passes.cleanedOffset(), passes.marks());
+        var begun =
+                new CompactionState(
+                        generation,
+                        true,
+                        passes.cleanedOffset(),
+                        passes.marks(),
+                        false,
+                        Identities.ofPass(state));
         return Commands.changed(state.withTopic(topic.withCompaction(begun)));
     }
 
@@ -125,7 +132,8 @@ final class CompactionCommands {
             } else if (segment.number() == number) {
                 SegmentMetadata output =
                         merged(inputs, command.holders(), command.size())
-                                .withCompacted(command.compacted());
+                                .withCompacted(command.compacted())
+                                .withIdentity(passes.identity());
                 segments.add(manifest.map(output::withRemote).orElse(output));
             } else if (segment.number() > inputs.get(inputs.size() - 1).number()) {
                 segments.add(segment);

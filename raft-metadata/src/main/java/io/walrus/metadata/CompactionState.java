@@ -12,13 +12,16 @@ import java.util.List;
  * @param marks some of the completed passes, oldest first
  * @param isRenumbering whether the running pass is about to change places, so that reads by place
  *     must wait
+ * @param identity the {@linkplain SegmentMetadata#identity() identity} of the segments that the
+ *     running pass writes, or 0
  */
 public record CompactionState(
         long generation,
         boolean isRunning,
         long cleanedOffset,
         List<Mark> marks,
-        boolean isRenumbering) {
+        boolean isRenumbering,
+        long identity) {
 
     /** The state of a partition that was never compacted. */
     public static final CompactionState NONE = new CompactionState(0, false, 0, List.of());
@@ -32,6 +35,16 @@ public record CompactionState(
         marks = List.copyOf(marks);
     }
 
+    /** Creates a state whose pass has no identity. */
+    public CompactionState(
+            long generation,
+            boolean isRunning,
+            long cleanedOffset,
+            List<Mark> marks,
+            boolean isRenumbering) {
+        this(generation, isRunning, cleanedOffset, marks, isRenumbering, Identities.NONE);
+    }
+
     /** Creates a state in which places are stable. */
     public CompactionState(
             long generation, boolean isRunning, long cleanedOffset, List<Mark> marks) {
@@ -39,7 +52,7 @@ public record CompactionState(
     }
 
     CompactionState renumbering() {
-        return new CompactionState(generation, isRunning, cleanedOffset, marks, true);
+        return new CompactionState(generation, isRunning, cleanedOffset, marks, true, identity);
     }
 
     /**

@@ -69,7 +69,23 @@ final class RestoreCommands {
     static Transition abort(ClusterMetadata state, AbortRestore command) {
         return checkPending(state, command.backupId()).isPresent()
                 ? Commands.unchanged(state)
-                : Commands.changed(state.withRestore(Optional.empty(), state.version()));
+                : Commands.changed(ended(state, 0));
+    }
+
+    /**
+     * Ends the restore. Nodes may have loaded entries under any id that it has reserved, so the ids
+     * that no partition has got count as deleted.
+     */
+    private static ClusterMetadata ended(ClusterMetadata state, int restoredPartitions) {
+        PendingRestore.Reservation reserved =
+                state.restore().orElseThrow().reservation().orElse(null);
+        ClusterMetadata next = state.withRestore(Optional.empty(), state.version());
+        if (reserved == null) {
+            return next.withDeleted(known -> DeletedTopics.upTo(state.version()));
+        }
+        return restoredPartitions < reserved.endId() - reserved.firstId()
+                ? next.withDeleted(known -> known.withUnused(reserved))
+                : next;
     }
 
     static Transition stage(ClusterMetadata state, StagePartition command) {
@@ -155,7 +171,7 @@ final class RestoreCommands {
             topics = ClusterMetadata.with(topics, partition.name(), reopened(state, partition));
         }
         return Commands.changed(
-                state.withRestore(Optional.empty(), state.version())
+                ended(state, pending.partitions().size())
                         .withTopics(topics, state.lastInitialLeader(), state.epochFloor()));
     }
 
@@ -231,6 +247,8 @@ final class RestoreCommands {
                         ? new Placement(last.leaderNode(), last.replicas())
                         : new Placement(members.get(0), members);
         var segments = new ArrayList<>(partition.segments());
+        long identity = Identities.ofRestore(state, state.restore().orElseThrow());
+        segments.replaceAll(one -> one.isOffloaded() ? one : one.withIdentity(identity));
         segments.set(
                 segments.size() - 1,
                 SegmentCommands.open(

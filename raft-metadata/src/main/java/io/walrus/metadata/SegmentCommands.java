@@ -428,20 +428,21 @@ final class SegmentCommands {
             Placement placement) {
         NodeMetadata leader = state.nodes().get(placement.leader());
         return new SegmentMetadata(
-                number,
-                baseOffset,
-                SegmentState.OPEN,
-                epoch,
-                leader.id(),
-                leader.storeId(),
-                leader.boot(),
-                placement.replicas(),
-                OptionalLong.empty(),
-                placement.replicas().size() == 1
-                        ? List.of()
-                        : placement.replicas().stream()
-                                .map(replica -> state.nodes().get(replica).storeId())
-                                .toList());
+                        number,
+                        baseOffset,
+                        SegmentState.OPEN,
+                        epoch,
+                        leader.id(),
+                        leader.storeId(),
+                        leader.boot(),
+                        placement.replicas(),
+                        OptionalLong.empty(),
+                        placement.replicas().size() == 1
+                                ? List.of()
+                                : placement.replicas().stream()
+                                        .map(replica -> state.nodes().get(replica).storeId())
+                                        .toList())
+                .withIdentity(Identities.ofSegment(state, leader));
     }
 
     /** A busy topic gets a used segment, so that its next append needs no {@link UseSegment}. */

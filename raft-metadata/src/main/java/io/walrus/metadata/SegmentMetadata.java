@@ -38,6 +38,11 @@ import java.util.stream.Stream;
  * @param loss what an operator has given up of the segment
  * @param compacted what compaction has left of the segment; empty if it is as it was written
  * @param remote its copy in the object store, if it has been uploaded
+ * @param identity distinguishes this generation of the segment from any other that has had its
+ *     topic id, number and generation in a history that the metadata has lost; 0 if it began below
+ *     {@link FeatureLevel#INTEGRITY}
+ * @param digest the digest of its entries, on which its replicas have agreed in a scrub; 0 before
+ *     that
  */
 public record SegmentMetadata(
         int number,
@@ -54,7 +59,9 @@ public record SegmentMetadata(
         boolean isUnused,
         Loss loss,
         Optional<Compacted> compacted,
-        Optional<RemoteCopy> remote) {
+        Optional<RemoteCopy> remote,
+        long identity,
+        long digest) {
 
     /** The only replica of a segment that was given up or offloaded. No member has this store. */
     private static final Replica NOWHERE = new Replica(0, "none");
@@ -85,6 +92,43 @@ public record SegmentMetadata(
                     "a compacted segment must be sealed and contain its parts and records, got segment %d with %s and %s"
                             .formatted(number, count, compacted.get()));
         }
+    }
+
+    /** Creates a segment that has no identity and no digest. */
+    public SegmentMetadata(
+            int number,
+            OptionalLong baseOffset,
+            SegmentState state,
+            long epoch,
+            int leaderNode,
+            String leaderStore,
+            long leaderBoot,
+            List<Integer> replicas,
+            OptionalLong count,
+            List<String> stores,
+            Optional<SegmentSize> size,
+            boolean isUnused,
+            Loss loss,
+            Optional<Compacted> compacted,
+            Optional<RemoteCopy> remote) {
+        this(
+                number,
+                baseOffset,
+                state,
+                epoch,
+                leaderNode,
+                leaderStore,
+                leaderBoot,
+                replicas,
+                count,
+                stores,
+                size,
+                isUnused,
+                loss,
+                compacted,
+                remote,
+                Identities.NONE,
+                0);
     }
 
     /** Creates a segment that has no copy in the object store. */
@@ -311,7 +355,7 @@ public record SegmentMetadata(
                     draft.baseOffset = OptionalLong.of(baseOffset.orElseThrow() + part.start());
                     draft.count = OptionalLong.of(endOfPart(index) - part.start());
                     draft.size = Optional.empty();
-                    draft.compacted = Optional.empty();
+                    draft.rewrite(Optional.empty());
                 });
     }
 
@@ -330,7 +374,7 @@ public record SegmentMetadata(
                     draft.baseOffset = OptionalLong.of(baseOffset.orElseThrow() + start);
                     draft.count = OptionalLong.of(output.size().entries());
                     draft.size = Optional.of(output.size());
-                    draft.compacted = Optional.of(merged);
+                    draft.rewrite(Optional.of(merged));
                     draft.remote = Optional.of(output.copy());
                     draft.loss = isGivenUp() && !output.copy().isMissing() ? Loss.NONE : loss;
                 });
@@ -685,6 +729,10 @@ public record SegmentMetadata(
         return heldBy(List.of(NOWHERE));
     }
 
+    SegmentMetadata withIdentity(long assigned) {
+        return edited(draft -> draft.identity = assigned);
+    }
+
     SegmentMetadata withEpoch(long newEpoch) {
         return edited(draft -> draft.epoch = newEpoch);
     }
@@ -727,7 +775,7 @@ public record SegmentMetadata(
      * @throws IllegalArgumentException if it is not sealed, or does not contain the parts
      */
     public SegmentMetadata withCompacted(Compacted result) {
-        return edited(draft -> draft.compacted = Optional.of(result));
+        return edited(draft -> draft.rewrite(Optional.of(result)));
     }
 
     private SegmentMetadata edited(Consumer<Draft> change) {
@@ -753,6 +801,8 @@ public record SegmentMetadata(
         Loss loss = SegmentMetadata.this.loss;
         Optional<Compacted> compacted = SegmentMetadata.this.compacted;
         Optional<RemoteCopy> remote = SegmentMetadata.this.remote;
+        long identity = SegmentMetadata.this.identity;
+        long digest = SegmentMetadata.this.digest;
 
         SegmentMetadata build() {
             return new SegmentMetadata(
@@ -770,7 +820,16 @@ public record SegmentMetadata(
                     isUnused,
                     loss,
                     compacted,
-                    remote);
+                    remote,
+                    identity,
+                    digest);
+        }
+
+        /** Another generation has other entries. */
+        void rewrite(Optional<Compacted> result) {
+            compacted = result;
+            identity = Identities.NONE;
+            digest = 0;
         }
     }
 }

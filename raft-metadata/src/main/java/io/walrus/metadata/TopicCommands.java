@@ -10,6 +10,8 @@ import io.walrus.metadata.MetadataCommand.DeleteTopic;
 import io.walrus.metadata.MetadataCommand.MoveCursor;
 import io.walrus.metadata.MetadataCommand.SetReads;
 import io.walrus.metadata.MetadataCommand.SetReplicas;
+import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -56,11 +58,17 @@ final class TopicCommands {
         }
         SortedMap<String, TopicMetadata> topics = state.topics();
         long epochFloor = state.epochFloor();
-        for (TopicMetadata partition : state.partitionsOf(topic.name())) {
+        List<TopicMetadata> partitions = state.partitionsOf(topic.name());
+        for (TopicMetadata partition : partitions) {
             topics = ClusterMetadata.without(topics, partition.name());
             epochFloor = Math.max(epochFloor, partition.epoch());
         }
-        return Commands.changed(state.withTopics(topics, state.lastInitialLeader(), epochFloor));
+        LongSummaryStatistics ids =
+                partitions.stream().mapToLong(TopicMetadata::id).summaryStatistics();
+        return Commands.changed(
+                state.withTopics(topics, state.lastInitialLeader(), epochFloor)
+                        .withDeleted(
+                                known -> known.with(topic.name(), ids.getMin(), ids.getMax())));
     }
 
     static Transition checkpoint(ClusterMetadata state, CheckpointCursor command) {

@@ -20,12 +20,14 @@ import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.BaseJsonNode;
+import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
@@ -86,6 +88,7 @@ public final class MetadataCodec {
                     .addMixIn(ClusterMetadata.class, TypeNames.OfState.class)
                     .addMixIn(PendingRestore.class, TypeNames.OfRestores.class)
                     .addMixIn(Tiering.class, TypeNames.OfTiering.class)
+                    .addMixIn(CompactionState.class, TypeNames.OfPasses.class)
                     .addMixIn(NodeMetadata.class, TypeNames.OfNodes.class)
                     .addMixIn(SegmentMetadata.class, TypeNames.OfSegments.class)
                     .addMixIn(TopicMetadata.class, TypeNames.OfTopics.class)
@@ -261,6 +264,7 @@ public final class MetadataCodec {
         fields.putIfAbsent("restore", fields.nullNode());
         fields.putIfAbsent("access", JSON.valueToTree(AccessPolicy.NONE));
         fields.putIfAbsent("tiering", fields.nullNode());
+        fields.putIfAbsent("deleted", fields.nullNode());
         if (fields.get("tiering") instanceof ObjectNode tiering) {
             tiering.putIfAbsent("claims", JSON.valueToTree(StoreClaims.NONE));
             tiering.putIfAbsent("deleting", fields.arrayNode());
@@ -284,7 +288,8 @@ public final class MetadataCodec {
                 rest.restore(),
                 rest.access(),
                 rest.listeners(),
-                rest.tiering());
+                rest.tiering(),
+                rest.deleted());
     }
 
     private static void checkLevel(JsonNode level) {
@@ -353,6 +358,10 @@ public final class MetadataCodec {
                                 if (type.getBeanClass() == PendingRestore.class) {
                                     return new DefaultingReader(
                                             fields, "reservation", NullNode.getInstance());
+                                }
+                                if (type.getBeanClass() == CompactionState.class) {
+                                    return new DefaultingReader(
+                                            fields, "identity", LongNode.valueOf(0));
                                 }
                                 return type.getBeanClass() == NodeMetadata.class
                                         ? new DefaultingReader(

@@ -144,6 +144,8 @@ final class TopicParser {
         Loss loss = Loss.NONE;
         Optional<Compacted> compacted = Optional.empty();
         Optional<RemoteCopy> remote = Optional.empty();
+        long identity = 0;
+        long digest = 0;
         expect(JsonToken.START_OBJECT);
         while (nextField()) {
             switch (parser.currentName()) {
@@ -162,6 +164,8 @@ final class TopicParser {
                 case "loss" -> loss = Loss.valueOf(text());
                 case "compacted" -> compacted = optional(Compacted.class);
                 case "remote" -> remote = optional(RemoteCopy.class);
+                case "identity" -> identity = parser.getLongValue();
+                case "digest" -> digest = parser.getLongValue();
                 default -> throw unknownField();
             }
         }
@@ -180,7 +184,9 @@ final class TopicParser {
                 isUnused,
                 loss,
                 compacted,
-                remote);
+                remote,
+                identity,
+                digest);
     }
 
     private CursorPosition position() throws IOException {

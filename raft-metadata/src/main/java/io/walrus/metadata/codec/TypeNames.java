@@ -8,6 +8,7 @@ import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.CatalogCheckpoint;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CompactionState;
+import io.walrus.metadata.DeletedTopics;
 import io.walrus.metadata.KafkaAddress;
 import io.walrus.metadata.ListenerAddresses;
 import io.walrus.metadata.Loss;
@@ -71,6 +72,7 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<Integer, NodeTraits> traits,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<PendingRestore> restore,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Tiering> tiering,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<DeletedTopics> deleted,
             @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = Default.class)
                     AccessPolicy access,
             @JsonInclude(JsonInclude.Include.NON_EMPTY)
@@ -91,7 +93,12 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isUnused,
             @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = Default.class) Loss loss,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Compacted> compacted,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<RemoteCopy> remote) {}
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<RemoteCopy> remote,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long identity,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long digest) {}
+
+    /** A pass without an identity is written as level 12 wrote it. */
+    record OfPasses(@JsonInclude(JsonInclude.Include.NON_DEFAULT) long identity) {}
 
     /** A topic with as many replicas as the cluster says, and all its segments, likewise. */
     record OfTopics(

@@ -25,6 +25,11 @@
  *   <li>{@code compacted}, of a segment: Its generation, its numbers of records and tombstones, and
  *       its parts.
  *   <li>{@code compaction}, of a partition: The latest pass, the cleaned offset and up to 16 marks.
+ *   <li>{@code identity}, of a segment or a running pass: The number with which replicas label
+ *       their copies.
+ *   <li>{@code digest}, of a segment: The digest of its entries, once a scrub has recorded it.
+ *   <li>{@code deleted}, of the cluster: A {@code floor}, and the ids of up to 1,000 deleted {@code
+ *       topics} above it.
  *   <li>{@code generation}, of a command that changes replicas: The generation of the segment.
  *   <li>{@code kafkaAddresses}, of the cluster: The host and port that each node advertises to
  *       Kafka clients.

@@ -3,6 +3,7 @@ package io.walrus.node.storage.directory;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.GiveUpSegment;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.RestoreCommand;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
@@ -55,7 +56,7 @@ public record RecoveryPlan(
             String storeId,
             String newClusterId,
             boolean adoptsObjects) {
-        ClusterMetadata last = withAllSegmentsUsed(stored);
+        ClusterMetadata last = withAllSegmentsUsed(withoutRestore(stored));
         TreeMap<Integer, NodeMetadata> kept = new TreeMap<>();
         List<NodeMetadata> removed = new ArrayList<>();
         for (NodeMetadata node : last.nodes().values()) {
@@ -171,7 +172,19 @@ public record RecoveryPlan(
                 Optional.empty(),
                 last.access(),
                 Collections.emptySortedMap(),
-                tiering);
+                tiering,
+                last.deleted());
+    }
+
+    /** Abandons an unfinished restore, so that the survivor erases what it has loaded. */
+    private static ClusterMetadata withoutRestore(ClusterMetadata stored) {
+        return stored.restore()
+                .filter(pending -> stored.deleted().isPresent())
+                .map(
+                        pending ->
+                                stored.apply(new RestoreCommand.AbortRestore(pending.backupId()))
+                                        .next())
+                .orElse(stored);
     }
 
     /** The survivor may have received entries of a segment before it learned of its first use. */
