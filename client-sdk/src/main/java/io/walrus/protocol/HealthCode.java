@@ -129,6 +129,10 @@ public enum HealthCode {
             Severity.RISK,
             "A segment is being sealed after a failover in {N partition}",
             "Readers resume when that is done, normally within seconds"),
+    ENTRIES_SET_ASIDE(
+            Severity.RISK,
+            "Node {node} has set aside entries of {N segment}, which the rest of the cluster does not have",
+            "They may have been acknowledged, so export and then delete them with 'walrus node set-aside' at that node"),
     REPLICAS_DAMAGED(
             Severity.RISK,
             "Node {node} has damage in {N file} of segments or shared cursors",

@@ -11,7 +11,8 @@ public interface SetAsideRequest extends Command.OfBackups {
      * <p>The reply has their {@code count}, and up to 1,000 {@code copies}. Each has a {@code
      * "topic"}, {@code partition}, {@code segment} and {@code generation}, and the lost offsets in
      * the segment as {@code from} and the exclusive {@code end}. It also says whether the topic is
-     * {@code partitioned} or {@code compacted}.
+     * {@code partitioned} or {@code compacted}. A copy that was moved aside whole has a number as
+     * {@code copy}, which the other two requests take in the optional field of that name.
      *
      * @param skipped the number of copies that earlier replies have listed
      */

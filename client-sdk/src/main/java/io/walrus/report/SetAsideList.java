@@ -1,6 +1,7 @@
 package io.walrus.report;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The entries that the cluster has lost, and that one node has set aside.
@@ -9,7 +10,13 @@ import java.util.List;
  */
 public record SetAsideList(int count, List<Copy> copies) {
 
-    /** The offsets {@code [from, end)} within one segment. */
+    /**
+     * The offsets {@code [from, end)} within one segment.
+     *
+     * @param copy the node's number for a copy that it has moved aside whole, because the metadata
+     *     does not account for it or it differs from the other replicas; empty for the lost end of
+     *     a segment
+     */
     public record Copy(
             String topic,
             int partition,
@@ -18,7 +25,30 @@ public record SetAsideList(int count, List<Copy> copies) {
             int segment,
             long generation,
             long from,
-            long end) {
+            long end,
+            Optional<Integer> copy) {
+
+        /** Creates the row of a segment's lost end. */
+        public Copy(
+                String topic,
+                int partition,
+                boolean isPartitioned,
+                boolean isCompacted,
+                int segment,
+                long generation,
+                long from,
+                long end) {
+            this(
+                    topic,
+                    partition,
+                    isPartitioned,
+                    isCompacted,
+                    segment,
+                    generation,
+                    from,
+                    end,
+                    Optional.empty());
+        }
 
         /** Returns the name of the partition, such as {@code orders} or {@code orders@2}. */
         public String name() {

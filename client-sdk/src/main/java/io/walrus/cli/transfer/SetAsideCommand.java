@@ -19,6 +19,8 @@ import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.SetAsideRequest;
 import io.walrus.protocol.StoredRecord;
+import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.KnownFields;
 import io.walrus.report.ReportJson;
 import io.walrus.report.SetAsideList;
 import io.walrus.report.SetAsideList.Copy;
@@ -42,7 +44,7 @@ import picocli.CommandLine.Parameters;
         name = "set-aside",
         description = {
             "List, export or delete the lost entries that the node at --addr still has.",
-            "A node that returns after a loss sets aside the entries that the cluster cannot take back. It keeps them until you delete them, or until their segment is removed from its topic."
+            "A node sets aside the entries that the cluster has lost and cannot take back, and a replica that differs from the others. It keeps them until you delete them, or until their segment is removed from its topic."
         },
         subcommands = {
             SetAsideCommand.ListCopies.class,
@@ -60,6 +62,9 @@ public final class SetAsideCommand extends Subcommand.Parent {
 
         /** The copies as the node sent them, with any keys of a later release. */
         JsonArray rows;
+
+        /** Whether the node has numbered a copy, which shows that it accepts those numbers. */
+        private boolean namesCopies;
 
         /** Connects, and returns the node's copies of a topic, or of all topics for null. */
         List<Copy> copiesOf(@Nullable String topic) {
@@ -79,7 +84,16 @@ public final class SetAsideCommand extends Subcommand.Parent {
                 page = ReportJson.read(json, SetAsideList.class);
                 copies.addAll(page.copies());
             } while (copies.size() < page.count());
+            namesCopies = copies.stream().anyMatch(copy -> copy.copy().isPresent());
             return copies;
+        }
+
+        Reply call(SetAsideRequest request, Copy copy) {
+            long number = copy.copy().orElse(0);
+            return connection.call(
+                    namesCopies
+                            ? Fields.NONE.with(KnownFields.SET_ASIDE_COPY, number).on(request)
+                            : request);
         }
     }
 
@@ -188,7 +202,7 @@ public final class SetAsideCommand extends Subcommand.Parent {
             var read =
                     new SetAsideRequest.ReadSetAside(
                             copy.name(), copy.segment(), copy.generation(), offset);
-            var page = (Reply.Batch) connection.call(read);
+            var page = (Reply.Batch) call(read, copy);
             Integer partition = copy.isPartitioned() ? copy.partition() : null;
             damaged += page.entries().get(0).getLong(0);
             for (Buffer entry : page.entries().subList(1, page.entries().size())) {
@@ -258,9 +272,10 @@ public final class SetAsideCommand extends Subcommand.Parent {
                             spec(),
                             "permanently deletes what may be the only copy of these entries");
             for (Copy copy : copies) {
-                connection.call(
+                call(
                         new SetAsideRequest.DeleteSetAside(
-                                copy.name(), copy.segment(), copy.generation()));
+                                copy.name(), copy.segment(), copy.generation()),
+                        copy);
             }
             root().note("Deleted the set-aside entries of %s.".formatted(topic));
         }

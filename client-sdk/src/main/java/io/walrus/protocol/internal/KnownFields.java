@@ -14,6 +14,9 @@ public final class KnownFields {
 
     private static final Map<String, Field<?>> BY_NAME = new TreeMap<>();
 
+    /** Selects a copy that a node has moved aside, by the number that ASIDE has listed. */
+    public static final Field<Long> SET_ASIDE_COPY = declare(Field.number("copy"));
+
     private KnownFields() {}
 
     static <T> Field<T> declare(Field<T> field) {

@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.peer.PeerTransport;
 import io.walrus.node.segment.scrub.ScrubOptions;
@@ -67,9 +68,14 @@ final class Cluster {
      * network, and the same object store.
      */
     Cluster copy() {
+        return copy(consensus.state());
+    }
+
+    /** Likewise, but the metadata continues from the given state, which may be an earlier one. */
+    Cluster copy(ClusterMetadata state) {
         var copy = new Cluster(time, setup);
         tiering.ifPresent(checks -> TieringChecks.attach(copy, checks.store));
-        copy.consensus.recover(consensus.state());
+        copy.consensus.recover(state);
         machines.forEach(machine -> copy.machines.add(machine.copyFor(copy)));
         return copy;
     }

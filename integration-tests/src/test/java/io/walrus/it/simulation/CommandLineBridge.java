@@ -9,6 +9,7 @@ import io.vertx.core.net.NetSocket;
 import io.walrus.cli.CliStreams;
 import io.walrus.cli.WalrusCommandLine;
 import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.transfer.SetAsideCommand;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
@@ -84,7 +85,8 @@ final class CommandLineBridge implements AutoCloseable {
                                 false,
                                 UTF_8,
                                 Path.of("unused"),
-                                address));
+                                address),
+                        new SetAsideCommand());
     }
 
     /** Runs a command through a random node. */

@@ -224,6 +224,7 @@ final class Node {
     }
 
     private void startRouting() {
+        store.setAside().sortOut(member::view);
         Machine machine = cluster.machine(id());
         var peers =
                 new PeerLinks(

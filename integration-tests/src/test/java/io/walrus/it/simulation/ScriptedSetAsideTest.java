@@ -3,7 +3,6 @@ package io.walrus.it.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonObject;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.Loss;
 import io.walrus.node.storage.SegmentStore;
@@ -14,9 +13,7 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.SetAsideRequest;
-import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -332,39 +329,8 @@ final class ScriptedSetAsideTest {
         time.runFor(SETTLE_MILLIS);
     }
 
-    /** Reads the values as {@code walrus node set-aside export} does. */
     private List<String> setAside() {
-        var values = new ArrayList<String>();
-        var listing =
-                new JsonObject(
-                        ((Reply.Json) ask(new SetAsideRequest.ListSetAside(TOPIC, 0))).text());
-        for (Object listed : listing.getJsonArray("copies")) {
-            var row = (JsonObject) listed;
-            for (long offset = row.getLong("from"); offset < row.getLong("end"); ) {
-                var page =
-                        (Reply.Batch)
-                                ask(
-                                        new SetAsideRequest.ReadSetAside(
-                                                TOPIC,
-                                                row.getInteger("segment"),
-                                                row.getLong("generation"),
-                                                offset));
-                long damaged = page.entries().get(0).getLong(0);
-                if (damaged > 0) {
-                    values.add(damaged + " damaged");
-                }
-                page.entries().stream().skip(1).forEach(entry -> values.add(valueOf(entry)));
-                offset = page.nextOffset();
-            }
-        }
-        return values;
-    }
-
-    private static String valueOf(Buffer entry) {
-        return (entry.getByte(Long.BYTES) == 0 ? "" : "undecided ")
-                + StoredRecord.decode(entry.slice(Long.BYTES + 1, entry.length()))
-                        .record()
-                        .payload();
+        return new SetAsideEntries(script.clients, leader).values(TOPIC);
     }
 
     /** What another node reports. */

@@ -217,7 +217,8 @@ public final class NodeWiring {
                 .andThen(this::trustPolicy)
                 .compose(started -> folders.stamp(metadata))
                 .compose(stamped -> PeerChecks.check(options, metadata))
-                .compose(checked -> startRouting())
+                .compose(checked -> sortOutLog())
+                .compose(sorted -> startRouting())
                 .compose(routed -> openForThisProcess())
                 .compose(opened -> openClientPort())
                 .compose(opened -> openKafkaPort())
@@ -445,6 +446,18 @@ public final class NodeWiring {
                 && status.replicatedIndex().containsKey(options.nodeId())) {
             answered.tryComplete();
         }
+    }
+
+    /** The view is current, because it has this run's registration. */
+    private Future<Void> sortOutLog() {
+        return Future.fromCompletionStage(
+                        store.onWorker(
+                                () -> {
+                                    store.setAside().sortOut(metadata::view);
+                                    return null;
+                                }),
+                        vertx.getOrCreateContext())
+                .mapEmpty();
     }
 
     private Future<Void> startRouting() {

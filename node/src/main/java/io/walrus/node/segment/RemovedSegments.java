@@ -124,6 +124,7 @@ public final class RemovedSegments implements MaintainedPart {
             seenSegments.set(seen.values().stream().mapToLong(RemovedSegments::sizeOf).sum());
         }
         reconsiderSpared(change);
+        store.setAside().expired(last).forEach(deletions::add);
         boolean hasUnseenRemovals = false;
         for (String name : change.topics().orElseGet(last.topics()::keySet)) {
             TopicMetadata topic = last.topic(name).orElse(null);
@@ -240,6 +241,7 @@ public final class RemovedSegments implements MaintainedPart {
             }
         }
         stopAndQueue(topics.stream().filter(topic -> topic.isDeletedIn(view)).toList());
+        store.setAside().expired(view).forEach(deletions::add);
     }
 
     private long streamsToSweep() {

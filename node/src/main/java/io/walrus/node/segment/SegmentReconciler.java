@@ -131,6 +131,7 @@ public final class SegmentReconciler implements MaintainedPart {
             reconcileOpen(view, segment, known);
         } else if (known.isReplicated()) {
             // What this node has not sealed itself is sealed by the other replicas.
+            store.setAside().sealedByOthers(segment, known, view);
             known.count().ifPresent(count -> store.writers().sealedByOthers(segment, count));
             replicas.close(segment);
         } else if (known.state() == SegmentState.SEALING) {

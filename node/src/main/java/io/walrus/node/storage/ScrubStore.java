@@ -7,7 +7,6 @@ import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.engine.DamageRecord;
 import io.walrus.node.storage.engine.HeldStreams;
 import io.walrus.node.storage.engine.StorageFailures;
-import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.wal.Wal;
@@ -71,7 +70,7 @@ public final class ScrubStore {
      * the segment has changed its form, and ignores entries that arrive after the first piece.
      */
     public Piece verify(StoredSegment segment, Rest before, int bytesMax) {
-        String stream = streamOf(segment);
+        String stream = packed.currentStreamOf(segment);
         Rest rest = stream.equals(before.stream()) ? before : new Rest(stream, 0, Long.MAX_VALUE);
         long stored = HeldStreams.measure(wal, stream, wal::endOffset);
         long end = Math.min(rest.end(), stored);
@@ -90,7 +89,7 @@ public final class ScrubStore {
         } catch (WalException refused) {
             if (refused.kind() == WalException.Kind.NO_TOPIC
                     || !wal.exists(stream)
-                    || !stream.equals(streamOf(segment))) {
+                    || !stream.equals(packed.currentStreamOf(segment))) {
                 // If anything has replaced the stream, it has only just been written and verified.
                 return Piece.NONE;
             }
@@ -108,12 +107,6 @@ public final class ScrubStore {
             replicas.foundDamage(segment, DamageRecord.UNKNOWN_OFFSET);
             return Piece.DAMAGED;
         }
-    }
-
-    private String streamOf(StoredSegment segment) {
-        return packed.isPacked(segment)
-                ? SegmentStreams.packedStreamOf(segment)
-                : SegmentStreams.streamOf(segment);
     }
 
     /** Returns the progress that was last saved before the log opened. This does not block. */

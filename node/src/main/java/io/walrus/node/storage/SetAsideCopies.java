@@ -4,31 +4,43 @@ import static io.walrus.node.storage.format.SegmentStreams.streamOf;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Compacted;
+import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.engine.HeldStreams;
 import io.walrus.node.storage.engine.SegmentLog;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.write.SegmentWriter;
+import io.walrus.node.task.Failures;
+import io.walrus.node.task.Stages;
 import io.walrus.wal.Wal;
+import io.walrus.wal.WalException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /**
  * This node's copies of segments with entries that the cluster has lost and cannot take back.
  * Whatever would delete or rewrite a copy asks {@link #keeps} first.
  *
- * <p>A copy is set aside where it is, so that needs no disk space and no step that a crash could
- * interrupt. The decision follows from the view and the log. It therefore ends automatically when
- * retention, a trim or a deletion removes the segment, or when another node restores it.
+ * <p>The lost end of a segment is set aside where it is, so that needs no disk space and no step
+ * that a crash could interrupt. The decision follows from the view and the log. It therefore ends
+ * automatically when retention, a trim or a deletion removes the segment, or when another node
+ * restores it.
+ *
+ * <p>A copy that the metadata does not account for, or that differs from the other replicas, is
+ * {@linkplain MovedCopies moved}. It too is erased with its topic or segment, if the cluster has
+ * one.
  *
  * <p>An ordinary failover sets nothing aside, because the entries beyond its count were never
- * acknowledged. Any thread may call; nothing blocks.
+ * acknowledged. Any thread may call; only {@link #sortOut} blocks.
  */
 public final class SetAsideCopies {
     private static final System.Logger LOG = System.getLogger(SetAsideCopies.class.getName());
@@ -38,17 +50,32 @@ public final class SetAsideCopies {
      */
     private static final String DISCARDED = "discarded";
 
-    private static final Comparator<StoredSegment> ORDER =
+    /**
+     * A cursor of this name is at the sealed count of a copy that has acknowledged entries beyond
+     * it.
+     */
+    private static final String ACKNOWLEDGED = "acknowledged";
+
+    static final Comparator<StoredSegment> ORDER =
             Comparator.comparing((StoredSegment segment) -> segment.topic().name())
+                    .thenComparingInt(StoredSegment::aside)
                     .thenComparingInt(StoredSegment::number)
                     .thenComparingLong(StoredSegment::generation);
 
-    /** The offsets {@code [from, end)} of a copy, which the cluster does not have. */
-    public record Copy(StoredSegment segment, long from, long end) {}
+    /**
+     * The offsets {@code [from, end)} of a copy, which the cluster does not have.
+     *
+     * @param isAccepted whether an operator has accepted their loss, so that it is no fault
+     */
+    public record Copy(StoredSegment segment, long from, long end, boolean isAccepted) {}
 
     private final Wal wal;
     private final SegmentStore store;
     private final SetAsideReader reader;
+    private final MovedCopies moved;
+
+    /** The sealed count of each copy that is known to have acknowledged entries beyond it. */
+    private final Map<StoredSegment, Long> acknowledged = new ConcurrentHashMap<>();
 
     /** The copies that were set aside when they were last examined. */
     private final Set<StoredSegment> found = ConcurrentHashMap.newKeySet();
@@ -57,6 +84,87 @@ public final class SetAsideCopies {
         this.wal = wal;
         this.store = store;
         this.reader = new SetAsideReader(log);
+        this.moved = new MovedCopies(wal, store);
+    }
+
+    /**
+     * Sets aside what earlier runs have stored and the metadata lacks. Call it once, on a thread
+     * that may block, after this run has registered and before anything uses the store.
+     */
+    public void sortOut(Supplier<ClusterMetadata> views) {
+        ClusterMetadata view = views.get();
+        moved.labelNewCopies(views);
+        moved.moveUnaccounted(view);
+        moved.all().stream().sorted(ORDER).forEach(copy -> examine(copy, view));
+        for (StoredSegment segment : store.segments()) {
+            provenLoss(segment, view).ifPresent(from -> acknowledge(segment, from, view));
+        }
+    }
+
+    /** The shared cursor never passes an entry that was not acknowledged. */
+    private OptionalLong provenLoss(StoredSegment segment, ClusterMetadata view) {
+        if (!store.packed().hasOriginal(segment)) {
+            return OptionalLong.empty();
+        }
+        try {
+            OptionalLong recorded = wal.cursor(streamOf(segment), ACKNOWLEDGED);
+            long count =
+                    segment.knownIn(view)
+                            .filter(known -> !isWrittenOff(known))
+                            .map(SegmentMetadata::count)
+                            .orElse(OptionalLong.empty())
+                            .orElse(Long.MAX_VALUE);
+            if (recorded.isPresent() || store.replicas().count(segment) <= count) {
+                return recorded;
+            }
+            CursorPosition cursor = store.cursors().lastPosition(segment.topic());
+            return cursor.segment() == segment.number() && cursor.offset() > count
+                    ? OptionalLong.of(count)
+                    : OptionalLong.empty();
+        } catch (WalException unreadable) {
+            return OptionalLong.empty();
+        }
+    }
+
+    /**
+     * Keeps the entries that this node has acknowledged as the leader, and that other nodes have
+     * sealed the segment without. Call it before the segment's writer is removed.
+     */
+    public void sealedByOthers(StoredSegment segment, SegmentMetadata known, ClusterMetadata view) {
+        SegmentWriter writer = store.writers().find(segment);
+        long count = known.count().orElse(Long.MAX_VALUE);
+        if (writer != null && writer.ackedCount() > count && !isWrittenOff(known)) {
+            acknowledge(segment, count, view);
+        }
+    }
+
+    private void acknowledge(StoredSegment segment, long count, ClusterMetadata view) {
+        if (acknowledged.putIfAbsent(segment, count) == null && keeps(segment, view)) {
+            Stages.onComplete(
+                    mark(segment, ACKNOWLEDGED, count),
+                    marked -> {},
+                    failure ->
+                            LOG.log(
+                                    System.Logger.Level.WARNING,
+                                    "Export the set-aside entries of {0} before you restart this node, because it could not record them: {1}",
+                                    segment,
+                                    Failures.describe(failure)));
+        }
+    }
+
+    /** Moves a sealed copy aside, so that this node lacks the segment and copies it again. */
+    public CompletionStage<Void> move(StoredSegment segment, ClusterMetadata view) {
+        return store.onWorker(
+                () -> {
+                    moved.move(List.of(segment), view);
+                    moved.all().forEach(copy -> examine(copy, view));
+                    return null;
+                });
+    }
+
+    /** Returns the moved copies whose topic or segment is gone, for the caller to delete. */
+    public List<StoredSegment> expired(ClusterMetadata view) {
+        return moved.all().stream().filter(copy -> MovedCopies.isExpired(copy, view)).toList();
     }
 
     /** Whether the cluster has written off any entries of a segment. */
@@ -81,10 +189,15 @@ public final class SetAsideCopies {
     /** Returns what is set aside of a copy, and includes that in the {@link #list}. */
     public Optional<Copy> examine(StoredSegment segment, ClusterMetadata view) {
         Optional<Copy> copy =
-                segment.topic()
-                        .knownIn(view)
-                        .filter(topic -> !topic.isInternal() && !topic.isRemoved(segment.number()))
-                        .flatMap(topic -> lostPartOf(segment, topic, view));
+                segment.aside() > 0
+                        ? wholeOf(segment, view)
+                        : segment.topic()
+                                .knownIn(view)
+                                .filter(
+                                        topic ->
+                                                !topic.isInternal()
+                                                        && !topic.isRemoved(segment.number()))
+                                .flatMap(topic -> lostPartOf(segment, topic, view));
         if (copy.isEmpty()) {
             found.remove(segment);
         } else if (found.add(segment)) {
@@ -112,23 +225,33 @@ public final class SetAsideCopies {
      */
     public CompletionStage<Void> discard(Copy copy, ClusterMetadata view) {
         StoredSegment segment = copy.segment();
-        if (segment.knownIn(view)
-                .filter(one -> !one.isGivenUp() && !one.isSealedEmpty())
-                .isEmpty()) {
-            return store.deleteSegment(segment, OptionalLong.empty());
-        }
+        return segment.knownIn(view)
+                        .filter(one -> !one.isGivenUp() && !one.isSealedEmpty())
+                        .isEmpty()
+                ? store.deleteSegment(segment, OptionalLong.empty())
+                : mark(segment, DISCARDED, 0);
+    }
+
+    private CompletionStage<Void> mark(StoredSegment segment, String cursor, long offset) {
         return store.onWorker(
                 () -> {
-                    wal.commit(streamOf(segment), DISCARDED, 0);
+                    wal.commit(streamOf(segment), cursor, offset);
                     wal.sync();
                     return null;
                 });
+    }
+
+    private Optional<Copy> wholeOf(StoredSegment copy, ClusterMetadata view) {
+        return store.replicas().isHeld(copy) && !MovedCopies.isExpired(copy, view)
+                ? Optional.of(new Copy(copy, 0, store.replicas().count(copy), false))
+                : Optional.empty();
     }
 
     private Optional<Copy> lostPartOf(
             StoredSegment segment, TopicMetadata topic, ClusterMetadata view) {
         long end = store.replicas().count(segment);
         if (end == 0) {
+            acknowledged.remove(segment);
             return Optional.empty();
         }
         SegmentMetadata known =
@@ -136,12 +259,14 @@ public final class SetAsideCopies {
         if (known.count().isEmpty()) {
             return Optional.empty();
         }
-        long from = firstLost(segment, known, topic, view);
+        long writtenOff = firstLost(segment, known, topic, view);
+        long from = Math.min(writtenOff, acknowledged.getOrDefault(segment, Long.MAX_VALUE));
+        boolean isAccepted = from == writtenOff;
         if (from < end) {
             from = Math.max(from, firstUntrimmed(segment, known, topic));
         }
         return from < end && !isDiscarded(segment)
-                ? Optional.of(new Copy(segment, from, end))
+                ? Optional.of(new Copy(segment, from, end, isAccepted))
                 : Optional.empty();
     }
 

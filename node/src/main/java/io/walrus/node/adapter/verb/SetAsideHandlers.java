@@ -3,7 +3,7 @@ package io.walrus.node.adapter.verb;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.MetadataService;
-import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.segment.Refusals;
@@ -18,6 +18,8 @@ import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.SetAsideRequest;
+import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.KnownFields;
 import io.walrus.report.SetAsideList;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,39 +43,48 @@ public final class SetAsideHandlers implements VerbTable.Feature {
 
     @Override
     public void register(VerbTable verbs) {
-        verbs.unrouted(SetAsideRequest.class, (it, isPeer) -> answer(it));
+        verbs.withFields(SetAsideRequest.class, this::answer);
     }
 
     /** Catches up first, so that entries which the cluster has just removed are not handed out. */
-    CompletionStage<Reply> answer(SetAsideRequest command) {
-        return Refusals.caughtUp(metadata).thenCompose(current -> answer(metadata.view(), command));
+    CompletionStage<Reply> answer(SetAsideRequest command, Fields fields) {
+        Optional<Long> number = fields.get(KnownFields.SET_ASIDE_COPY);
+        return Refusals.caughtUp(metadata)
+                .thenCompose(current -> answer(metadata.view(), command, number));
     }
 
-    private CompletionStage<Reply> answer(ClusterMetadata view, SetAsideRequest command) {
+    private CompletionStage<Reply> answer(
+            ClusterMetadata view, SetAsideRequest command, Optional<Long> number) {
         String topics = command.topics();
-        if (!topics.equals(LossCommand.ALL)
+        List<Copy> all = copies.list(view);
+        List<Copy> covered =
+                all.stream().filter(one -> covers(topics, one.segment().topic().name())).toList();
+        if (covered.isEmpty()
+                && !topics.equals(LossCommand.ALL)
                 && view.topic(ClientRequests.storedName(topics)).isEmpty()) {
             throw new RefusedException(Reply.Err.unknownTopic(topics));
         }
         if (command instanceof SetAsideRequest.ListSetAside list) {
-            return CompletableFuture.completedStage(list(view, topics, list.skipped()));
+            var rows =
+                    covered.stream()
+                            .skip(list.skipped())
+                            .limit(LISTED_MAX)
+                            .map(one -> row(view, one, all))
+                            .toList();
+            return CompletableFuture.completedStage(
+                    ReplyCodecs.report(new SetAsideList(covered.size(), rows)));
         }
-        return command instanceof SetAsideRequest.ReadSetAside read
-                ? read(view, read)
-                : delete(view, (SetAsideRequest.DeleteSetAside) command);
+        if (command instanceof SetAsideRequest.ReadSetAside read) {
+            return read(find(view, topics, read.segment(), read.generation(), number), read);
+        }
+        var delete = (SetAsideRequest.DeleteSetAside) command;
+        return find(view, topics, delete.segment(), delete.generation(), number)
+                .map(copy -> copies.discard(copy, view))
+                .orElseGet(() -> CompletableFuture.completedStage(null))
+                .thenApply(deleted -> Reply.ok());
     }
 
-    private Reply list(ClusterMetadata view, String topics, int skipped) {
-        List<Copy> all =
-                copies.list(view).stream()
-                        .filter(one -> covers(topics, one.segment().topic().name()))
-                        .toList();
-        var rows = all.stream().skip(skipped).limit(LISTED_MAX).map(one -> row(view, one)).toList();
-        return ReplyCodecs.report(new SetAsideList(all.size(), rows));
-    }
-
-    private CompletionStage<Reply> read(ClusterMetadata view, SetAsideRequest.ReadSetAside read) {
-        Optional<Copy> copy = find(view, read.topics(), read.segment(), read.generation());
+    private CompletionStage<Reply> read(Optional<Copy> copy, SetAsideRequest.ReadSetAside read) {
         if (copy.isEmpty()) {
             throw new RefusedException(
                     ErrorCode.GONE,
@@ -84,19 +95,39 @@ public final class SetAsideHandlers implements VerbTable.Feature {
                 .thenApply(page -> batch(read.segment(), page));
     }
 
-    private CompletionStage<Reply> delete(
-            ClusterMetadata view, SetAsideRequest.DeleteSetAside delete) {
-        return find(view, delete.topics(), delete.segment(), delete.generation())
-                .map(copy -> copies.discard(copy, view))
-                .orElseGet(() -> CompletableFuture.completedStage(null))
-                .thenApply(deleted -> Reply.ok());
-    }
-
+    /**
+     * A command of an earlier release names no copy. It would export one of several copies twice
+     * and then delete them all, so it is served only if there is no choice.
+     *
+     * @param number that of a moved copy, or 0 for the lost end of the segment
+     */
     private Optional<Copy> find(
-            ClusterMetadata view, String partition, int number, long generation) {
-        return view.topic(ClientRequests.storedName(partition))
-                .map(topic -> new StoredSegment(StoredTopic.of(topic), number, generation))
-                .flatMap(segment -> copies.examine(segment, view));
+            ClusterMetadata view,
+            String partition,
+            int segment,
+            long generation,
+            Optional<Long> number) {
+        String name = ClientRequests.storedName(partition);
+        view.topic(name)
+                .ifPresent(
+                        topic ->
+                                copies.examine(
+                                        new StoredSegment(
+                                                StoredTopic.of(topic), segment, generation),
+                                        view));
+        List<Copy> found =
+                copies.list(view).stream()
+                        .filter(one -> one.segment().id().equals(new SegmentId(name, segment)))
+                        .filter(one -> one.segment().generation() == generation)
+                        .filter(one -> number.isEmpty() || number.get() == one.segment().aside())
+                        .toList();
+        if (found.size() > 1) {
+            throw new RefusedException(
+                    ErrorCode.UNSUPPORTED,
+                    "this node has set aside %d copies of segment %d of %s, and the request names none of them; use the 'walrus' command of the node's release"
+                            .formatted(found.size(), segment, partition));
+        }
+        return found.stream().findFirst();
     }
 
     private static boolean covers(String topics, String partition) {
@@ -105,17 +136,25 @@ public final class SetAsideHandlers implements VerbTable.Feature {
                 || ClientRequests.storedName(topics).equals(partition);
     }
 
-    private static SetAsideList.Copy row(ClusterMetadata view, Copy copy) {
-        TopicMetadata topic = copy.segment().topic().knownIn(view).orElseThrow();
+    /** Only its copies show whether a topic that the cluster lacks had several partitions. */
+    private static SetAsideList.Copy row(ClusterMetadata view, Copy copy, List<Copy> all) {
+        StoredSegment segment = copy.segment();
+        Partition partition = Partition.of(segment.topic().name());
+        String others = partition.topic() + "@";
         return new SetAsideList.Copy(
-                topic.topicName(),
-                topic.partition(),
-                view.topic(topic.topicName() + "@1").isPresent(),
-                TopicSettings.isCompactionEnabled(topic.settings()),
-                copy.segment().number(),
-                copy.segment().generation(),
+                partition.topic(),
+                partition.index(),
+                view.topic(others + 1).isPresent()
+                        || all.stream()
+                                .anyMatch(one -> one.segment().topic().name().startsWith(others)),
+                view.topic(partition.topic())
+                        .filter(topic -> TopicSettings.isCompactionEnabled(topic.settings()))
+                        .isPresent(),
+                segment.number(),
+                segment.generation(),
                 copy.from(),
-                copy.end());
+                copy.end(),
+                Optional.of(segment.aside()).filter(number -> number > 0));
     }
 
     private static Reply batch(int segment, SetAsideReader.Page page) {

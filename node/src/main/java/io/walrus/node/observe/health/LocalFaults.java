@@ -4,6 +4,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.SetAsideCopies;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackedSegment;
@@ -41,6 +42,7 @@ public final class LocalFaults {
         add(faults, HealthCode.GROUP_NOT_LOADED, node, only(loads, false));
         add(faults, HealthCode.ENTRIES_UNREADABLE, node, only(damage, true));
         add(faults, HealthCode.REPLICAS_DAMAGED, node, only(damage, false));
+        add(faults, HealthCode.ENTRIES_SET_ASIDE, node, setAside(view, store));
         store.failingWork().current().stream()
                 .limit(1)
                 .forEach(first -> faults.add(ofJob(node, first)));
@@ -205,6 +207,15 @@ public final class LocalFaults {
                                                 topic.name(),
                                                 "the shared cursor of " + topic,
                                                 false)));
+    }
+
+    /** The loss that an operator has accepted is only a note. */
+    private static List<TopicFailure> setAside(ClusterMetadata view, SegmentStore store) {
+        return store.setAside().list(view).stream()
+                .filter(copy -> !copy.isAccepted())
+                .map(SetAsideCopies.Copy::segment)
+                .map(segment -> new TopicFailure(segment.topic().name(), segment.toString(), false))
+                .toList();
     }
 
     /** Damage to a copy that the cluster does not count on is harmless. */

@@ -173,6 +173,11 @@ public final class CursorLog {
         return stored.get().place();
     }
 
+    /** The segment whose leader has last moved the cursor, or 0. */
+    int term() {
+        return stored.get().term();
+    }
+
     /** The place in that term; the start if the cursor was not moved in it, as far as is known. */
     CursorPosition place(int term) {
         Mark last = stored.get();

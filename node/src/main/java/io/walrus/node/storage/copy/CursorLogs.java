@@ -1,6 +1,7 @@
 package io.walrus.node.storage.copy;
 
 import io.walrus.metadata.CursorPosition;
+import io.walrus.node.storage.engine.HeldStreams;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.wal.Wal;
@@ -137,6 +138,27 @@ public final class CursorLogs {
     @Nullable CompletionStage<Void> tryAdvance(StoredTopic topic, int term, CursorPosition place) {
         CursorLog log = open.get(topic);
         return log == null ? null : log.tryAdvance(term, place);
+    }
+
+    /** The segment whose leader has last moved a topic's cursor here, or 0. It may block. */
+    public int lastTerm(StoredTopic topic) {
+        return of(topic).term();
+    }
+
+    /** The position that is stored here, whoever has stored it. It may block. */
+    public CursorPosition lastPosition(StoredTopic topic) {
+        return of(topic).place();
+    }
+
+    /**
+     * Deletes a topic's log, which then counts as damaged until it is repaired. It blocks, and the
+     * log must not be in use.
+     */
+    public void invalidate(StoredTopic topic) {
+        wal.create(SegmentStreams.cursorMarkerOf(topic));
+        wal.sync();
+        HeldStreams.delete(wal, List.of(SegmentStreams.cursorStreamOf(topic)));
+        forget(topic);
     }
 
     public void forget(StoredTopic topic) {

@@ -17,10 +17,17 @@ import java.util.Optional;
  *
  * <p>The log engine does not allow {@code @}, so the number of a partition follows the id instead:
  * {@code orders@3} with id 17 is written {@code orders.17-3}.
+ *
+ * <p>A copy that was moved aside has {@code x<aside>.} before its name, so only {@link #asideIn}
+ * finds it.
  */
 public final class SegmentStreams {
 
-    /** The longest stream name: its kind, a topic, an id, a partition, a number, a generation. */
+    /**
+     * The longest stream name: its kind, a topic, an id, a partition, a number, a generation. No id
+     * comes close to its 19 digits, which leaves room for the prefix of a copy that was moved
+     * aside.
+     */
     public static final int NAME_LENGTH_MAX =
             2 + TopicName.TOPIC_LENGTH_MAX + 1 + 19 + 5 + 1 + 10 + 1 + 12;
 
@@ -38,6 +45,7 @@ public final class SegmentStreams {
     private static final String DESCRIPTION_PREFIX = "d.";
     private static final String MARKER_PREFIX = "r.";
     private static final String KEYS_PREFIX = "k.";
+    private static final String ASIDE_PREFIX = "x";
 
     /**
      * The marker of a cursor log names a segment that never exists, so version 0.2.0 ignores it.
@@ -48,23 +56,21 @@ public final class SegmentStreams {
 
     /** The stream that is appended to. A compacted segment has only its packed stream. */
     public static String streamOf(StoredSegment segment) {
-        return segment.generation() > 0
-                ? packedStreamOf(segment)
-                : WRITTEN_PREFIX + nameAndId(segment.topic()) + "." + segment.number();
+        return segment.generation() > 0 ? packedStreamOf(segment) : nameOf(WRITTEN_PREFIX, segment);
     }
 
     public static String packedStreamOf(StoredSegment segment) {
-        return PACKED_PREFIX
-                + nameAndId(segment.topic())
-                + "."
-                + segment.number()
-                + "."
-                + segment.generation();
+        return nameOf(PACKED_PREFIX, segment) + "." + segment.generation();
+    }
+
+    private static String nameOf(String prefix, StoredSegment segment) {
+        String name = prefix + nameAndId(segment.topic()) + "." + segment.number();
+        return segment.aside() == 0 ? name : ASIDE_PREFIX + segment.aside() + "." + name;
     }
 
     /** The stream beside a segment of generation 0 that has its summary and its index. */
     public static String descriptionOf(StoredSegment segment) {
-        return DESCRIPTION_PREFIX + nameAndId(segment.topic()) + "." + segment.number();
+        return nameOf(DESCRIPTION_PREFIX, segment);
     }
 
     /** A stream of a partition's key index, which is neither a segment nor ever copied. */
@@ -98,7 +104,7 @@ public final class SegmentStreams {
 
     /** The name of the empty stream that exists while a damaged copy is being replaced. */
     public static String markerOf(StoredSegment segment) {
-        return MARKER_PREFIX + streamOf(segment).substring(2);
+        return nameOf(MARKER_PREFIX, segment);
     }
 
     /** The name of the empty stream that exists while a damaged cursor log is being replaced. */
@@ -125,6 +131,22 @@ public final class SegmentStreams {
     /** The segment that a stream holds in either form, or describes. */
     public static Optional<StoredSegment> segmentOf(String stream) {
         return writtenIn(stream).or(() -> packedIn(stream)).or(() -> describedIn(stream));
+    }
+
+    /** The copy that a stream holds, if it was moved aside. */
+    public static Optional<StoredSegment> asideIn(String stream) {
+        if (!stream.startsWith(ASIDE_PREFIX)) {
+            return Optional.empty();
+        }
+        int dot = stream.indexOf('.');
+        return segmentOf(stream.substring(dot + 1))
+                .map(
+                        one ->
+                                new StoredSegment(
+                                        one.topic(),
+                                        one.number(),
+                                        one.generation(),
+                                        Integer.parseInt(stream, 1, dot, 10)));
     }
 
     public static Optional<StoredSegment> describedIn(String stream) {

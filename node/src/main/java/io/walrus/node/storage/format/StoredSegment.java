@@ -14,8 +14,13 @@ import java.util.function.BooleanSupplier;
  * @param topic the topic it belongs to
  * @param number its number, from 1
  * @param generation 0 for the segment as it was written, or else the pass that compacted it
+ * @param aside 0, or the number under which this node has moved its copy out of the cluster's reach
  */
-public record StoredSegment(StoredTopic topic, int number, long generation) {
+public record StoredSegment(StoredTopic topic, int number, long generation, int aside) {
+
+    public StoredSegment(StoredTopic topic, int number, long generation) {
+        this(topic, number, generation, 0);
+    }
 
     /** The segment as it was written. */
     public StoredSegment(StoredTopic topic, int number) {
@@ -31,7 +36,7 @@ public record StoredSegment(StoredTopic topic, int number, long generation) {
     }
 
     public StoredSegment withGeneration(long other) {
-        return new StoredSegment(topic, number, other);
+        return new StoredSegment(topic, number, other, aside);
     }
 
     /** Empty if the view has no such topic. */
@@ -42,13 +47,18 @@ public record StoredSegment(StoredTopic topic, int number, long generation) {
     /** Empty unless the view has this generation of the segment, in this life of the topic. */
     public Optional<SegmentMetadata> knownIn(ClusterMetadata view) {
         TopicMetadata known = view.topics().get(topic.name());
-        if (known == null || known.id() != topic.id()) {
+        if (known == null || known.id() != topic.id() || aside > 0) {
             return Optional.empty();
         }
         Optional<SegmentMetadata> found = known.segment(number);
         return found.isPresent() && found.get().generation() == generation
                 ? found
                 : Optional.empty();
+    }
+
+    /** See {@link ClusterMetadata#identityOf}. */
+    public long identityIn(ClusterMetadata view) {
+        return view.identityOf(id(), topic.id(), generation);
     }
 
     /** Whether its topic is there and keeps it no more. */

@@ -239,8 +239,7 @@ public final class KeyIndex implements MaintainedPart {
         boolean needsSpace = !host.hasRoomFor().test(store.copiedBytes());
         for (PartitionRuns partition : List.copyOf(partitions.values())) {
             if (view != null && partition.topic.isDeletedIn(view)) {
-                partitions.remove(partition.topic);
-                partition.dropAll();
+                forget(partition.topic);
             } else if (needsSpace && partition.dropCopies()) {
                 LOG.log(
                         System.Logger.Level.INFO,
@@ -248,6 +247,11 @@ public final class KeyIndex implements MaintainedPart {
                         partition.topic);
             }
         }
+    }
+
+    /** Forgets a partition's index, and deletes its streams in the background. */
+    public void forget(StoredTopic topic) {
+        Optional.ofNullable(partitions.remove(topic)).ifPresent(PartitionRuns::dropAll);
     }
 
     @Override

@@ -195,9 +195,26 @@ public final class PackedSegments {
                         () -> foundDamage(segment)));
     }
 
+    /** Makes a copy that was moved aside readable, if it is in the packed form. It may block. */
+    public void openAside(StoredSegment copy) {
+        String stream = packedStreamOf(copy);
+        if (wal.exists(stream)) {
+            StoredBlock header = headerOf(copy);
+            open(copy, stream, header == null ? rebuiltHeader(copy) : header);
+        }
+    }
+
+    /** The name of the stream that has the segment's entries now. */
+    public String currentStreamOf(StoredSegment segment) {
+        return isPacked(segment) ? packedStreamOf(segment) : streamOf(segment);
+    }
+
+    /** Nothing repairs a copy that was moved aside. */
     private void foundDamage(StoredSegment segment) {
-        damage.add(segment, 0);
-        whenDamaged.accept(segment);
+        if (segment.aside() == 0) {
+            damage.add(segment, 0);
+            whenDamaged.accept(segment);
+        }
     }
 
     /** Sets the limits of the caches, and the budget of the blocks that writers have buffered. */
@@ -530,6 +547,8 @@ public final class PackedSegments {
     /** Deletes both forms. The original goes first, so that no new writer can finish from it. */
     public void delete(StoredSegment segment) {
         deleteOriginal(segment);
+        // The original may have been deleted in a batch, or renamed.
+        cache.discardEntries(segment);
         PackedWriter writer = writers.get(segment);
         if (writer != null) {
             writer.close();

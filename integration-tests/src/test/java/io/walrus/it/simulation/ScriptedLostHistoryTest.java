@@ -1,0 +1,466 @@
+package io.walrus.it.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
+import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.MetadataCommand;
+import io.walrus.metadata.RestoreCommand;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.segment.replica.RestoredSegments;
+import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.protocol.Command;
+import io.walrus.protocol.ConfigCommand;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.HealthCode;
+import io.walrus.protocol.LossCommand;
+import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.RecordFormat;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.SetAsideRequest;
+import io.walrus.protocol.TopicRecord;
+import io.walrus.wal.Backend;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * The metadata or a majority forgets what it had confirmed, and nothing shows that. A node that
+ * still has the entries must neither erase them nor serve them in place of later ones.
+ */
+// Each test sets the fields through run.
+@SuppressWarnings("NullAway.Init")
+final class ScriptedLostHistoryTest {
+    private static final String TOPIC = Script.TOPIC;
+    private static final String LOST = "lost";
+
+    /** Long enough for a node to have swept its log. */
+    private static final int SETTLE_MILLIS = 6_000;
+
+    private final Timeline time = new Timeline(1, Optional.empty());
+    private Cluster cluster;
+    private Clients clients;
+
+    @Test
+    void topicThatTheMetadataHasForgottenIsKeptUntilAnOperatorDeletesIt() {
+        run(
+                () -> {
+                    ClusterMetadata before = state();
+                    clients.insist(new Command.Register(LOST));
+                    put(LOST, "a", "b");
+                    goBackWithoutNode1(before);
+                    clients.insist(new Command.Register("another"));
+                    clients.insist(new Command.Delete("another"));
+                    restart(1);
+                    restart(1);
+
+                    assertThat(setAside(1).values(LOST)).containsExactly("a", "b");
+                    assertThat(reportsSetAsideEntries()).isTrue();
+
+                    clients.insist(new Command.Register(LOST));
+                    clients.insist(new Command.Delete(LOST));
+                    time.runFor(SETTLE_MILLIS);
+                    assertThat(setAside(1).values(LOST))
+                            .as("after a namesake's deletion")
+                            .containsExactly("a", "b");
+
+                    cluster.machines.forEach(machine -> setAside(machine.id).delete(LOST));
+                    assertThat(streams(1)).noneMatch(stream -> stream.contains(LOST));
+                    NodeHealthCheck.awaitHealthy(cluster);
+                });
+    }
+
+    @Test
+    void topicWithTheSameNameAndIdIsAnotherTopic() {
+        run(
+                () -> {
+                    ClusterMetadata before = state();
+                    long id = before.version() + 40;
+                    createWithId(id, 1, 2, 3);
+                    put(LOST, "a", "b");
+                    assertThat(get(LOST)).isEqualTo("a");
+                    goBackWithoutNode1(before);
+                    createWithId(id, 2, 3);
+                    put(LOST, "x");
+                    restart(1);
+
+                    assertThat(setAside(1).values(LOST)).containsExactly("a", "b");
+                    assertAllNodesRead(LOST, "x");
+                    assertThat(get(LOST)).isEqualTo("x");
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void segmentWithARepeatedNumberIsSetAsideAndCopiedAgain(boolean isPacked) {
+        run(
+                () -> {
+                    put(TOPIC, "first");
+                    ClusterMetadata before = state();
+                    roll();
+                    String lost = isPacked ? "lost ".repeat(30_000) : "lost";
+                    put(TOPIC, lost, "b", "c");
+                    StoredSegment copy = StoredSegment.of(topic(), 2);
+                    if (isPacked) {
+                        roll();
+                        await(() -> node(1).store().packed().isPacked(copy));
+                    }
+                    goBackWithoutNode1(before);
+                    put(TOPIC, "x", "y");
+                    assertThat(topic().lastSegment().number()).isEqualTo(2);
+                    restart(1);
+
+                    assertAllNodesRead(TOPIC, "first", "x", "y");
+                    restart(1);
+                    assertThat(setAside(1).values(TOPIC)).containsExactly(lost, "b", "c");
+                    assertThat(reportsSetAsideEntries()).isTrue();
+
+                    clients.insist(new Command.Delete(TOPIC));
+                    await(() -> streams(1).noneMatch(stream -> stream.contains(TOPIC)));
+                });
+    }
+
+    @Test
+    void segmentsBeyondTheLastAreSetAsideUntilTheirNumbersAreTrimmed() {
+        run(
+                () -> {
+                    put(TOPIC, "first");
+                    ClusterMetadata before = state();
+                    Stream.generate(() -> "old")
+                            .limit(6)
+                            .forEach(
+                                    value -> {
+                                        roll();
+                                        put(TOPIC, value);
+                                    });
+                    assertThat(get(TOPIC)).isEqualTo("first");
+                    goBackWithoutNode1(before);
+                    restart(1);
+
+                    assertThat(setAside(1).values(TOPIC)).hasSize(6);
+                    // Each node has stored the cursor for the leader of segment 7.
+                    put(TOPIC, "x");
+                    assertThat(List.of(get(TOPIC), get(TOPIC))).containsExactly("first", "x");
+
+                    while (topic().lastSegment().number() <= 7) {
+                        put(TOPIC, "new");
+                        roll();
+                    }
+                    assertAllNodesHaveNo("old");
+                    clients.insist(new RecordCommand.Trim(TOPIC, topic().sealedEndOffset()));
+                    await(() -> streams(1).noneMatch(stream -> stream.startsWith("x")));
+                });
+    }
+
+    /** The segment keeps its identity until its leader has restarted and moved it. */
+    @Test
+    void entriesOfASegmentThatTheMetadataCallsUnusedAreSetAside() {
+        run(
+                () -> {
+                    restart(cluster.leaderOf(TOPIC).id);
+                    assertThat(topic().lastSegment().isUnused()).isTrue();
+                    ClusterMetadata before = state();
+                    put(TOPIC, "a");
+                    goBack(before);
+                    cluster.machines.forEach(Machine::start);
+                    await(() -> cluster.serving().size() == 3);
+                    put(TOPIC, "x", "y");
+
+                    assertAllNodesRead(TOPIC, "x", "y");
+                    cluster.machines.forEach(
+                            machine ->
+                                    assertThat(setAside(machine.id).values(TOPIC))
+                                            .containsExactly("a"));
+                });
+    }
+
+    @Test
+    void generationWithARepeatedNumberIsSetAside() {
+        run(
+                () -> {
+                    // Nodes 2 and 3 get these disks back, which still have the original segment.
+                    putRecords("k", "1", "k", "2");
+                    roll();
+                    ClusterMetadata before = state();
+                    List<Machine.Backup> disks =
+                            cluster.machines.stream().map(Machine::backUp).toList();
+                    putRecords("k", "3", "other", "kept");
+                    compact();
+                    StoredSegment first = StoredSegment.of(topic(), 1);
+                    await(() -> node(1).store().packed().isPacked(first));
+                    goBack(before);
+                    Stream.of(2, 3).forEach(id -> cluster.machine(id).restore(disks.get(id - 1)));
+                    startNodes2And3();
+                    putRecords("k", "4", "other", "new");
+                    compact();
+                    assertThat(StoredSegment.of(topic(), 1)).isEqualTo(first);
+                    restart(1);
+
+                    assertThat(setAside(1).values(TOPIC)).containsExactly("3", "kept");
+                    assertAllNodesRead(TOPIC, "4", "new");
+                });
+    }
+
+    @Test
+    void commandOfAnEarlierReleaseIsRefusedOnlyIfItCouldMeanSeveralCopies() {
+        run(
+                () -> {
+                    ClusterMetadata before = state();
+                    for (String value : List.of("a", "b")) {
+                        clients.insist(new Command.Register(LOST));
+                        put(LOST, value);
+                        goBackWithoutNode1(before);
+                        restart(1);
+                        Reply reply =
+                                clients.await(
+                                        clients.connect(cluster.machine(1))
+                                                .send(
+                                                        new SetAsideRequest.ReadSetAside(
+                                                                LOST, 1, 0, 0)));
+                        assertThat(
+                                        reply instanceof Reply.Err err
+                                                && err.code() == ErrorCode.UNSUPPORTED)
+                                .isEqualTo(value.equals("b"));
+                        before = state();
+                    }
+
+                    try (var bridge = new CommandLineBridge(clients)) {
+                        CommandLineBridge.Result export =
+                                bridge.run(List.of("set-aside", "export", LOST, "-"));
+                        assertThat(export.out()).as(export.err()).contains("\"a\"", "\"b\"");
+                    }
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {FeatureLevel.RESILIENCE, FeatureLevel.INTEGRITY})
+    void whatWasDeletedWhileANodeWasDownIsErasedWithoutAReport(int level) {
+        run(
+                level,
+                () -> {
+                    put(TOPIC, "a");
+                    clients.insist(new GroupCommand.Set(TOPIC, "workers", 1, 0, 0, "dead"));
+                    clients.insist(new GroupCommand.Take(TOPIC, "workers", 1, 1 << 16, 600_000, 0));
+                    propose(new RestoreCommand.BeginTopicRestore("backup", List.of(LOST), 1));
+                    var loaded = new StoredTopic(LOST, state().version()).segment(1);
+                    Buffer entry =
+                            Buffer.buffer()
+                                    .appendLong(1)
+                                    .appendByte((byte) 0)
+                                    .appendString("loaded");
+                    clients.await(
+                            Future.fromCompletionStage(
+                                    new RestoredSegments(node(1).store())
+                                            .load(loaded, false, 1, 0, List.of(entry))));
+                    restart(1);
+                    assertThat(streams(1))
+                            .anyMatch(stream -> stream.contains("__group"))
+                            .anyMatch(stream -> stream.contains(LOST));
+
+                    cluster.machine(1).kill();
+                    propose(new RestoreCommand.AbortRestore("backup"));
+                    clients.insist(new Command.Delete(TOPIC));
+                    await(() -> state().topics().isEmpty());
+                    cluster.levels.upgrade(FeatureLevel.INTEGRITY);
+                    restart(1);
+
+                    assertThat(setAside(1).copies(LossCommand.ALL)).isEmpty();
+                    assertThat(streams(1)).isEmpty();
+                });
+    }
+
+    /** The leader knows what it has acknowledged, and after a crash its shared cursor shows it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void acknowledgedEntriesBeyondTheSealedCountAreSetAside(boolean crashes) {
+        run(
+                () -> {
+                    put(TOPIC, "kept");
+                    Machine leader = cluster.leaderOf(TOPIC);
+                    List<Machine> followers =
+                            cluster.machines.stream().filter(one -> !one.equals(leader)).toList();
+                    List<Machine.Backup> disks = followers.stream().map(Machine::backUp).toList();
+                    put(TOPIC, "a", "b");
+                    if (crashes) {
+                        assertThat(List.of(get(TOPIC), get(TOPIC))).containsExactly("kept", "a");
+                        leader.kill();
+                    }
+                    for (int at = 0; at < followers.size(); at++) {
+                        Machine follower = followers.get(at);
+                        cluster.network.cut(leader.id, follower.id, true);
+                        cluster.network.cut(follower.id, leader.id, true);
+                        follower.kill();
+                        follower.restoreLog(disks.get(at));
+                        follower.start();
+                    }
+                    await(() -> topic().firstSegment().count().orElse(0) == 1);
+                    cluster.network.heal();
+                    leader.start();
+                    time.runFor(SETTLE_MILLIS);
+                    roll();
+                    put(TOPIC, "later");
+                    assertThat(get(TOPIC)).isEqualTo("kept");
+                    restart(leader.id);
+
+                    assertThat(setAside(leader.id).values(TOPIC)).containsExactly("a", "b");
+                    assertThat(reportsSetAsideEntries()).isTrue();
+                    assertAllNodesRead(TOPIC, "kept", "later");
+                    setAside(leader.id).delete(TOPIC);
+                    NodeHealthCheck.awaitHealthy(cluster);
+                });
+    }
+
+    private void run(Runnable steps) {
+        run(FeatureLevel.INTEGRITY, steps);
+    }
+
+    private void run(int level, Runnable steps) {
+        Script.run(
+                time,
+                () ->
+                        new Script(
+                                time,
+                                3,
+                                Backend.MAPPED,
+                                Setup.Rewriting.AS_IN_PRODUCTION,
+                                fresh -> fresh.consensus.useFeatureLevel(level)),
+                script -> {
+                    cluster = script.cluster;
+                    clients = script.clients;
+                    steps.run();
+                });
+    }
+
+    /**
+     * Stops all nodes, and has the metadata continue from an earlier state. Their logs keep
+     * everything.
+     */
+    private void goBack(ClusterMetadata earlier) {
+        cluster.machines.forEach(Machine::kill);
+        cluster = cluster.copy(earlier);
+        clients = new Clients(cluster);
+    }
+
+    private void goBackWithoutNode1(ClusterMetadata earlier) {
+        goBack(earlier);
+        startNodes2And3();
+    }
+
+    private void startNodes2And3() {
+        Stream.of(2, 3).map(cluster::machine).forEach(Machine::start);
+        await(() -> cluster.serving().size() == 2);
+        time.runFor(3_000);
+    }
+
+    private void restart(int id) {
+        cluster.machine(id).kill();
+        cluster.machine(id).start();
+        time.runFor(SETTLE_MILLIS);
+    }
+
+    private void createWithId(long id, Integer... replicas) {
+        while (state().version() < id - 1) {
+            propose(new MetadataCommand.Barrier());
+        }
+        propose(
+                new MetadataCommand.CreateTopic(
+                        LOST, new MetadataCommand.Placement(replicas[0], List.of(replicas))));
+        assertThat(state().topic(LOST).orElseThrow().id()).isEqualTo(id);
+    }
+
+    private void propose(MetadataCommand command) {
+        assertThat(
+                        clients.await(Future.fromCompletionStage(node(2).member().propose(command)))
+                                .isApplied())
+                .isTrue();
+    }
+
+    private void compact() {
+        roll();
+        clients.insist(
+                new ConfigCommand(
+                        TOPIC,
+                        Map.of("cleanup.policy", "compact", "max.compaction.lag.ms", "1000")));
+        await(() -> topic().firstSegment().generation() > 0);
+    }
+
+    private void put(String topic, String... values) {
+        for (String value : values) {
+            clients.insist(new Command.Append(topic, Buffer.buffer(value)));
+        }
+        time.runFor(200);
+    }
+
+    private void putRecords(String key, String value, String otherKey, String otherValue) {
+        List<Buffer> records =
+                Stream.of(TopicRecord.of(key, value), TopicRecord.of(otherKey, otherValue))
+                        .map(RecordFormat::encode)
+                        .toList();
+        clients.insist(new RecordCommand.Append(TOPIC, 0, 0, 0, records));
+        time.runFor(200);
+    }
+
+    private String get(String topic) {
+        return ((Reply.OkPayload) clients.insist(new Command.Get(topic))).payload().toString();
+    }
+
+    private void roll() {
+        clients.insist(new Command.Roll(TOPIC));
+        time.runFor(200);
+    }
+
+    /** Sealed segments are read from each node's own copy. */
+    private void assertAllNodesRead(String topic, String... values) {
+        clients.insist(new Command.Roll(topic));
+        new Convergence(cluster).await();
+        cluster.machines.forEach(
+                machine -> assertThat(read(topic, machine)).containsExactly(values));
+    }
+
+    private void assertAllNodesHaveNo(String value) {
+        new Convergence(cluster).await();
+        cluster.machines.forEach(machine -> assertThat(read(TOPIC, machine)).doesNotContain(value));
+    }
+
+    private List<String> read(String topic, Machine through) {
+        return new TopicClients(clients, topic)
+                .readAll(through).stream().map(entry -> entry.value()).toList();
+    }
+
+    private boolean reportsSetAsideEntries() {
+        return node(3).health().verdict().has(HealthCode.ENTRIES_SET_ASIDE);
+    }
+
+    private SetAsideEntries setAside(int id) {
+        return new SetAsideEntries(clients, cluster.machine(id));
+    }
+
+    private Stream<String> streams(int id) {
+        return node(id).streams().stream();
+    }
+
+    private Node node(int id) {
+        return cluster.machine(id).running().orElseThrow();
+    }
+
+    private ClusterMetadata state() {
+        return cluster.consensus.state();
+    }
+
+    private TopicMetadata topic() {
+        return state().topic(TOPIC).orElseThrow();
+    }
+
+    private void await(BooleanSupplier condition) {
+        assertThat(time.runUntil(condition, 90_000)).isTrue();
+    }
+}
