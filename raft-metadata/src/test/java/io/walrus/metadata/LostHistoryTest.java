@@ -61,8 +61,9 @@ final class LostHistoryTest {
         for (int n = 0; n < DeletedTopics.TOPICS_MAX + 5; n++) {
             assertThat(state.accountsFor("unknown", unused))
                     .isEqualTo(n > DeletedTopics.TOPICS_MAX);
-            ids.put("t" + n, create("t" + n, 1));
-            apply(new MetadataCommand.DeleteTopic("t" + n, ids.get("t" + n)));
+            long id = create("t" + n, 1);
+            ids.put("t" + n, id);
+            apply(new MetadataCommand.DeleteTopic("t" + n, id));
         }
 
         assertThat(state.deleted().orElseThrow().topics()).hasSize(DeletedTopics.TOPICS_MAX);
