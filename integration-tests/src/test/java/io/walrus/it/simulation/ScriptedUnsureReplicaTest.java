@@ -132,7 +132,7 @@ final class ScriptedUnsureReplicaTest {
                                             .orElseThrow()
                                             .setAside()
                                             .list(script.cluster.consensus.state()))
-                            .containsExactly(new SetAsideCopies.Copy(segment, 1, 4));
+                            .containsExactly(new SetAsideCopies.Copy(segment, 1, 4, true));
                 });
     }
 
@@ -189,7 +189,7 @@ final class ScriptedUnsureReplicaTest {
                                             .orElseThrow()
                                             .setAside()
                                             .list(script.cluster.consensus.state()))
-                            .containsExactly(new SetAsideCopies.Copy(segment, 1, 4));
+                            .containsExactly(new SetAsideCopies.Copy(segment, 1, 4, true));
                 });
     }
 
