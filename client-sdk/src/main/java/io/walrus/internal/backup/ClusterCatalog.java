@@ -44,6 +44,15 @@ public record ClusterCatalog(
         return featureLevel.orElse(compression.orElse(false) ? COMPRESSION_LEVEL : 0) >= level;
     }
 
+    /** Returns the reason for refusing an action that needs a level which the cluster lacks. */
+    public String describeLackOf(int level, String action) {
+        return "%s requires feature level %s, but the cluster is at %s, so nothing was changed; upgrade all its nodes, and run 'walrus cluster upgrade'"
+                .formatted(
+                        action,
+                        level,
+                        featureLevel.map(own -> "level " + own).orElse("a lower level"));
+    }
+
     /**
      * Returns whether the node can abort a restore, and can restore single topics, compacted topics
      * and transactions.

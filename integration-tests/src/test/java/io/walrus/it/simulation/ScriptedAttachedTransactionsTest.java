@@ -104,7 +104,15 @@ final class ScriptedAttachedTransactionsTest {
                             .isOne();
                     for (RemoteCopy copy : List.of(second, damaged, absent)) {
                         PartitionCatalog stored = withSecond(catalog, Optional.of(copy));
-                        assertThat(abortIn(tiered, stored)).isEqualTo(new Result(stored, 0, 0));
+                        boolean isUnreadable = !copy.equals(second);
+                        assertThat(abortIn(tiered, stored))
+                                .isEqualTo(
+                                        new Result(
+                                                stored,
+                                                0,
+                                                0,
+                                                isUnreadable,
+                                                FeatureLevel.OWNERSHIP));
                     }
                 });
     }

@@ -337,7 +337,8 @@ final class ScriptedCatalogsTest {
                 plan.cluster(),
                 new TreeMap<>(Map.of(Script.TOPIC, history)),
                 List.of(),
-                List.of());
+                List.of(),
+                plan.featureLevel());
     }
 
     private void run(Consumer<TieredScript> steps) {

@@ -24,6 +24,8 @@ import java.util.function.UnaryOperator;
 
 /** Runs the classes behind {@code walrus store list} and {@code attach} on a simulated store. */
 final class StoredCatalogs implements ObjectStore {
+    static final String LOCATION = "s3://simulated/walrus";
+
     private static final int ATTEMPTS_MAX = 100;
 
     private final SimulatedStore store;
@@ -49,7 +51,7 @@ final class StoredCatalogs implements ObjectStore {
     }
 
     private StoreAccess access() {
-        return new StoreAccess("s3://simulated/walrus", this, Runnable::run);
+        return new StoreAccess(LOCATION, this, Runnable::run);
     }
 
     /** Returns the catalog of the first partition of a cluster's topic. */

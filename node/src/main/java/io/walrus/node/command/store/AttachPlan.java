@@ -4,12 +4,14 @@ import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.ExitCode;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TrimPoint;
 import io.walrus.node.command.store.StoreContents.Cluster;
 import io.walrus.node.command.store.StoreContents.History;
 import io.walrus.node.storage.read.UnfinishedTransactions;
+import io.walrus.node.storage.read.UnfinishedTransactions.Result;
 import io.walrus.node.storage.remote.CatalogKey.Found;
 import io.walrus.node.storage.remote.PartitionCatalog;
 import io.walrus.node.storage.remote.PartitionCatalog.Row;
@@ -34,13 +36,15 @@ import org.jspecify.annotations.Nullable;
  * @param topics by their new names
  * @param gaps describes what the store lacks of them
  * @param warnings sentences about further entries that are left out, or could not be checked
+ * @param featureLevel the level that the cluster needs
  */
 public record AttachPlan(
         String location,
         String cluster,
         SortedMap<String, History> topics,
         List<String> gaps,
-        List<String> warnings) {
+        List<String> warnings,
+        int featureLevel) {
     /**
      * Chooses the topics, or fails the command if they are not those of exactly one cluster.
      *
@@ -58,9 +62,15 @@ public record AttachPlan(
         var topics = new TreeMap<String, History>();
         var gaps = new ArrayList<String>();
         var warnings = new ArrayList<String>();
+        int level = FeatureLevel.OWNERSHIP;
         for (History stored : source.topics()) {
             if (names.isEmpty() || names.containsKey(stored.name())) {
-                History topic = withWholeTransactions(stored, access);
+                List<Result> results =
+                        access.readEach(
+                                stored.partitions().values(),
+                                one -> UnfinishedTransactions.abortIn(one, access.objects()));
+                level = results.stream().mapToInt(Result::featureLevel).reduce(level, Math::max);
+                History topic = withWholeTransactions(stored, results);
                 topics.put(names.getOrDefault(topic.name(), topic.name()), topic);
                 gaps.addAll(topic.gaps());
                 warnings.addAll(topic.warnings());
@@ -70,18 +80,13 @@ public record AttachPlan(
             source.unreadable().forEach(key -> gaps.add("a readable catalog in " + key));
             source.warning().ifPresent(warnings::add);
         }
-        return new AttachPlan(access.location(), source.name(), topics, gaps, warnings);
+        return new AttachPlan(access.location(), source.name(), topics, gaps, warnings, level);
     }
 
-    private static History withWholeTransactions(History topic, StoreAccess access)
-            throws IOException {
-        List<UnfinishedTransactions.Result> results =
-                access.readEach(
-                        topic.partitions().values(),
-                        one -> UnfinishedTransactions.abortIn(one, access.objects()));
+    private static History withWholeTransactions(History topic, List<Result> results) {
         var partitions = new TreeMap<Integer, PartitionCatalog>();
         var warnings = new ArrayList<>(topic.warnings());
-        for (UnfinishedTransactions.Result result : results) {
+        for (Result result : results) {
             int index = result.catalog().partition();
             partitions.put(index, result.catalog().withoutTrimmedRows());
             if (result.transactions() > 0) {
@@ -92,6 +97,11 @@ public record AttachPlan(
                                         topic.name(),
                                         index,
                                         EntryWriter.counted(result.transactions(), "transaction")));
+            }
+            if (result.mayBeTorn()) {
+                warnings.add(
+                        "%s@%s may have only a part of one of its last transactions, unless the original cluster had uploaded the whole partition. A recent object does not show where its transactions end: either it is damaged, or it is a merged or compacted segment from a backup or from a release before 0.7.0."
+                                .formatted(topic.name(), index));
             }
         }
         return new History(topic.newest(), partitions, topic.growth(), warnings);

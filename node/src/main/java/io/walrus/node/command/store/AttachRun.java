@@ -40,6 +40,7 @@ public final class AttachRun {
     private final List<String> names;
     private final List<PartitionCatalog> partitions;
     private final List<Integer> relativeIds;
+    private final int featureLevel;
     private final String id;
 
     /**
@@ -50,6 +51,7 @@ public final class AttachRun {
         this.names = List.copyOf(plan.topics().keySet());
         this.partitions = plan.partitions();
         this.relativeIds = plan.relativeIds();
+        this.featureLevel = plan.featureLevel();
         this.id =
                 "attach/"
                         + UUID.nameUUIDFromBytes(
@@ -59,6 +61,7 @@ public final class AttachRun {
     /** Blocks until the topics exist, or fails the command. */
     public void run() {
         checkAccess();
+        checkLevel();
         if (firstReservedId().isPresent()) {
             call(request(new RestoreStep.Abort()));
         }
@@ -96,6 +99,17 @@ public final class AttachRun {
             throw refused(String.valueOf(invalid.getMessage()));
         }
         call(request(new RestoreStep.Reach(List.copyOf(samples.values()))));
+    }
+
+    /** The node checks only the level that every attach needs. */
+    private void checkLevel() {
+        ClusterCatalog target = stateAfter(Long.MAX_VALUE);
+        if (!target.hasLevel(featureLevel)) {
+            throw refused(
+                    target.describeLackOf(
+                            featureLevel,
+                            "leaving an unfinished transaction out of a merged or compacted segment"));
+        }
     }
 
     private void begin() {

@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 
 /**
  * Carries out a plan under one generation. The metadata fences the pass, and each node deletes the
@@ -78,7 +79,7 @@ final class CompactionPass {
         this.plan = plan;
         this.topic = StoredTopic.of(plan.facts().topic());
         this.generation = plan.facts().passes().generation() + 1;
-        this.scanner = new SegmentScanner(topic, node, plan.isMergeOnly(), pace, this::afterStep);
+        this.scanner = new SegmentScanner(topic, node, pace, this::afterStep);
         this.memory = node.memory().newReservation();
         this.workingBytes =
                 Math.max(WORKING_BYTES_MIN, Fraction.COMPACTION.of(node.memory()) - BUFFER_BYTES);
@@ -246,20 +247,36 @@ final class CompactionPass {
                 !plan.isMergeOnly()
                         || TopicSettings.isCompressionEnabled(plan.facts().topic().settings());
         PackedWriter packed = node.store().packed().writer(output, count, compresses);
-        var writer = new RunWriter(inputs, obsolete, packed);
-        return scanner.forEach(inputs, input -> copy(input, writer))
+        boolean keepsHeaders =
+                plan.isMergeOnly() || plan.facts().topic().transactions().isPresent();
+        var writer = new RunWriter(inputs, obsolete, packed, keepsHeaders);
+        var transactions = new RunTransactions(node, scanner, plan, inputs.get(0));
+        return scanner.forEach(inputs, input -> copy(input, writer, transactions))
+                .thenRun(() -> packed.describeRewritten(transactions.finish()))
                 .thenCompose(copied -> node.store().onWorker(packed::finish))
                 .exceptionallyCompose(failure -> failAfter(abort(packed), failure))
                 .thenCompose(size -> publish(inputs, output, compacted(writer), size));
     }
 
-    private CompletionStage<Void> copy(SegmentMetadata input, RunWriter writer) {
+    private CompletionStage<Void> copy(
+            SegmentMetadata input, RunWriter writer, RunTransactions transactions) {
+        return transactions
+                .follow(input)
+                .thenCompose(
+                        isCommitted -> scanner.onWorker(() -> copy(input, writer, isCommitted)))
+                .thenCompose(Function.identity());
+    }
+
+    private CompletionStage<Void> copy(
+            SegmentMetadata input, RunWriter writer, LongPredicate isCommitted) {
         long storedBytes = inputUsage.getOrDefault(input.number(), Usage.Size.NONE).storedBytes();
         double share = (double) storedBytes / Math.max(1, plan.facts().size(input).bytes());
         var stored = new StoredSegment(topic, input.number(), input.generation());
         long from = isRepair() ? plan.facts().topic().trimmedOffsets(input, 0) : 0;
         return scanner.scan(
-                input, from, writer.survivorsOf(input, share, node.store().packed().find(stored)));
+                input,
+                from,
+                writer.survivorsOf(input, share, node.store().packed().find(stored), isCommitted));
     }
 
     /** The original stays until the output is published, so a rewrite could fill the disk. */

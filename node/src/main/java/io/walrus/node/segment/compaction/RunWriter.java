@@ -2,6 +2,7 @@ package io.walrus.node.segment.compaction;
 
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.packed.PackedSegment;
 import io.walrus.node.storage.packed.PackedWriter;
 import java.nio.ByteBuffer;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,7 @@ final class RunWriter {
     private final List<SegmentMetadata> inputs;
     private final ObsoleteRecords obsolete;
     private final PackedWriter writer;
+    private final boolean keepsHeaders;
     private final long baseOffset;
 
     /** The offsets in the output at which the parts that have survivors begin. */
@@ -36,7 +39,15 @@ final class RunWriter {
     private long records;
     private long tombstones;
 
-    RunWriter(List<SegmentMetadata> inputs, ObsoleteRecords obsolete, PackedWriter writer) {
+    /**
+     * @param keepsHeaders whether every entry must keep its producer and its transaction
+     */
+    RunWriter(
+            List<SegmentMetadata> inputs,
+            ObsoleteRecords obsolete,
+            PackedWriter writer,
+            boolean keepsHeaders) {
+        this.keepsHeaders = keepsHeaders;
         this.inputs = inputs;
         this.obsolete = obsolete;
         this.writer = writer;
@@ -48,11 +59,15 @@ final class RunWriter {
      *
      * @param storedShare see {@link PackedWriter#beginInput}
      * @param blocks this node's copy of the input, if it has a packed one
+     * @param isCommitted tests the number of a transaction
      */
     SegmentScanner.Batch survivorsOf(
-            SegmentMetadata input, double storedShare, @Nullable PackedSegment blocks) {
+            SegmentMetadata input,
+            double storedShare,
+            @Nullable PackedSegment blocks,
+            LongPredicate isCommitted) {
         writer.beginInput(storedShare);
-        return new Survivors(input, blocks);
+        return new Survivors(input, blocks, isCommitted);
     }
 
     /**
@@ -93,16 +108,23 @@ final class RunWriter {
         private final long shift;
         private final List<Compacted.Part> parts;
         private final @Nullable PackedSegment blocks;
+        private final LongPredicate isCommitted;
         private int nextPart;
         private long lastOffset;
         private long needed = -1;
 
-        Survivors(SegmentMetadata input, @Nullable PackedSegment blocks) {
+        Survivors(
+                SegmentMetadata input, @Nullable PackedSegment blocks, LongPredicate isCommitted) {
             this.blocks = blocks;
-
+            this.isCommitted = isCommitted;
             this.nextSurvivor = obsolete.nextSurvivorIn(input);
             this.shift = shiftOf(input);
             this.parts = input.parts();
+        }
+
+        @Override
+        public boolean needsStoredEntries() {
+            return keepsHeaders;
         }
 
         @Override
@@ -115,7 +137,7 @@ final class RunWriter {
 
         @Override
         public void add(long index, long offset, long appendedMillis, ByteBuffer stored) {
-            if (nextNeeded(index) != index) {
+            if (nextNeeded(index) != index || isHidden(offset, stored)) {
                 return;
             }
             records++;
@@ -142,6 +164,12 @@ final class RunWriter {
             }
             buffer.clear();
             return end;
+        }
+
+        private boolean isHidden(long offset, ByteBuffer stored) {
+            return EntryHeader.isTransactional(stored)
+                    && (EntryHeader.isMarker(stored)
+                            || !isCommitted.test(EntryHeader.transactionOf(offset, stored)));
         }
 
         private void enterPartOf(long offset) {

@@ -53,6 +53,14 @@ final class SegmentScanner {
         /** Processes and forgets the entries, on a storage worker. Returns the bytes it wrote. */
         long flush(Runnable afterEntry);
 
+        /**
+         * Whether the entries must have their headers, even if another node has them. They then
+         * include markers and aborted records.
+         */
+        default boolean needsStoredEntries() {
+            return false;
+        }
+
         /** Returns the first index from this one on whose entry is needed. */
         default long nextNeeded(long index) {
             return index;
@@ -61,7 +69,6 @@ final class SegmentScanner {
 
     private final StoredTopic topic;
     private final CleanerNode node;
-    private final boolean keepsProducers;
     private final Pace pace;
     private final LongConsumer afterStep;
     private final TimeSlice slice;
@@ -72,17 +79,9 @@ final class SegmentScanner {
     private int entries;
 
     /**
-     * @param keepsProducers whether entries keep their producer ids and sequence numbers, unless
-     *     transactions have to be filtered
      * @param afterStep gets the bytes that a step has read, and throws to end the scan
      */
-    SegmentScanner(
-            StoredTopic topic,
-            CleanerNode node,
-            boolean keepsProducers,
-            Pace pace,
-            LongConsumer afterStep) {
-        this.keepsProducers = keepsProducers;
+    SegmentScanner(StoredTopic topic, CleanerNode node, Pace pace, LongConsumer afterStep) {
         this.topic = topic;
         this.node = node;
         this.pace = pace;
@@ -155,10 +154,7 @@ final class SegmentScanner {
         private long stepBytes;
         private int stepBytesMax;
 
-        /** Whether reads skip markers and aborted records, which thereby become obsolete. */
-        private final boolean isFiltered;
-
-        /** Whether the scan does not see all entries, and so cannot count them. */
+        /** Whether the scan may not see all entries, and so cannot count them. */
         private final boolean indexesByOffset;
 
         private final long endIndex;
@@ -167,12 +163,12 @@ final class SegmentScanner {
             this.known = known;
             this.segment = new StoredSegment(topic, known.number(), known.generation());
             this.batch = batch;
-            this.isFiltered =
+            boolean mayHaveMarkers =
                     known.generation() == 0
                             && topic.knownIn(node.metadata().view())
                                     .flatMap(TopicMetadata::transactions)
                                     .isPresent();
-            this.indexesByOffset = isFiltered || from > 0;
+            this.indexesByOffset = mayHaveMarkers || from > 0;
             this.endIndex = indexesByOffset ? known.count().orElseThrow() : known.records();
             this.offset = from;
             this.index = from;
@@ -200,7 +196,7 @@ final class SegmentScanner {
         }
 
         private CompletionStage<ReadResult> read() {
-            return keepsProducers && !isFiltered
+            return batch.needsStoredEntries()
                     ? node.dumps().read(segment, offset, this)
                     : ColdReadException.retrying(
                             () -> node.reader().read(segment, offset, false, this));

@@ -1,5 +1,6 @@
 package io.walrus.node.segment.read;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.KeyPage;
 import io.walrus.internal.backup.DigestReply;
 import io.walrus.metadata.NodeMetadata;
@@ -8,11 +9,13 @@ import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.report.ReportJson;
 import io.walrus.text.JsonText;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -25,6 +28,9 @@ import java.util.function.Predicate;
  */
 public record PeerQuestion<T>(
         Command.OnTopic command, Function<Reply, T> decoder, Predicate<T> isEnd) {
+
+    /** Some stored blocks of a packed segment, and the number of all its blocks. */
+    public record Blocks(List<Buffer> blocks, long total) {}
 
     /** For an adapter, which passes the reply on. */
     public static PeerQuestion<Reply> verbatim(Command.OnTopic command) {
@@ -72,6 +78,24 @@ public record PeerQuestion<T>(
         return reply instanceof Reply.Batch batch
                 ? Optional.of(new SegmentDumps.Dumped(batch.entries(), batch.nextOffset()))
                 : Optional.empty();
+    }
+
+    /** Asks for the blocks of a merged or compacted segment, from one of them on. */
+    public static PeerQuestion<Blocks> blocks(StoredSegment segment, long first, boolean hasZstd) {
+        int codec = hasZstd ? GenerationCommand.Blocks.ZSTD : GenerationCommand.Blocks.DEFLATE;
+        return new PeerQuestion<>(
+                new GenerationCommand.Blocks(
+                        segment.topic().name(),
+                        segment.number(),
+                        segment.generation(),
+                        first,
+                        codec),
+                reply -> blocksIn((Reply.Batch) reply),
+                blocks -> false);
+    }
+
+    private static Blocks blocksIn(Reply.Batch reply) {
+        return new Blocks(reply.entries(), reply.nextOffset());
     }
 
     static PeerQuestion<String> digest(StoredSegment segment, long offset, long count) {

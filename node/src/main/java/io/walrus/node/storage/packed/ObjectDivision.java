@@ -5,6 +5,7 @@ import io.walrus.metadata.FoldCommand.Output;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
+import io.walrus.node.storage.format.EntryHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,7 +93,8 @@ final class ObjectDivision {
             addStoredBytes(part, block);
             entries.visit(
                     entries.indexOf(part.start),
-                    (offset, millis, stored) -> offset < part.end && add(part, millis, stored));
+                    (offset, millis, stored) ->
+                            offset < part.end && add(part, offset, millis, stored));
         }
     }
 
@@ -163,8 +165,11 @@ final class ObjectDivision {
                         run.isDamaged()));
     }
 
-    private static boolean add(Run part, long appendedMillis, ByteBuffer stored) {
-        part.records++;
+    private boolean add(Run part, long offset, long appendedMillis, ByteBuffer stored) {
+        boolean isAborted =
+                EntryHeader.isTransactional(stored)
+                        && copy.aborted().contains(EntryHeader.transactionOf(offset, stored));
+        part.records += isAborted ? 0 : 1;
         part.logicalBytes += PackedIndex.LENGTH_BYTES + stored.remaining();
         part.addTimes(
                 appendedMillis, appendedMillis, PackedBlock.timestampOf(stored, appendedMillis));

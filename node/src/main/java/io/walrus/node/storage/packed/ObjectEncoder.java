@@ -164,6 +164,9 @@ public final class ObjectEncoder {
     private long encodeBlock(PackedWriter out) {
         if (nextOffset >= count) {
             out.describeOriginal(logicalBytes(), summary);
+            if (segment.generation() > 0) {
+                source.index().readCrossingTransactions().ifPresent(out::describeRewritten);
+            }
             out.finish();
             return 0;
         }
@@ -218,11 +221,10 @@ public final class ObjectEncoder {
     }
 
     private boolean isAborted(long transaction) {
-        Status status = summary.orElseThrow().transactions().statusOf(transaction);
-        if (status == Status.OPEN && topic.transactions().isPresent()) {
-            status = topic.transactions().get().statusOf(transaction, segment.number());
-        }
-        return status == Status.ABORTED;
+        return summary.orElseThrow()
+                        .transactions()
+                        .statusOf(transaction, topic.transactions(), segment.number())
+                == Status.ABORTED;
     }
 
     private void emit(StoredBlock block) {

@@ -1,5 +1,6 @@
 package io.walrus.node.storage.packed;
 
+import io.walrus.node.storage.producer.CrossingTransactions;
 import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.task.TimeSlice;
 import java.util.Optional;
@@ -54,6 +55,10 @@ public final class ObjectLayout {
     /** Empty if the segment was merged before its upload. */
     public Optional<SegmentSummary> summary() {
         return summary;
+    }
+
+    Optional<CrossingTransactions> crossingTransactions() {
+        return storedIndex.readCrossingTransactions();
     }
 
     public int blockCount() {

@@ -3,11 +3,14 @@ package io.walrus.node.storage.packed;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.format.VarBytes;
+import io.walrus.node.storage.producer.CrossingTransactions;
 import java.nio.ByteBuffer;
 import java.util.AbstractList;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * The last entry of a packed segment's stream. It describes each block of entries, in their order.
@@ -19,6 +22,10 @@ import java.util.Objects;
  *
  * <p>Format 2 adds two sections: the stored length of every block before the index, and the {@link
  * PackedFooter}.
+ *
+ * <p>In either format, a merged or compacted segment has its {@link CrossingTransactions} in one
+ * more section, which precedes the footer. Releases before 0.7.0 ignore it. The summary could not
+ * hold it, because {@link ObjectSalvage} relies on its size.
  */
 final class PackedIndex implements DescriptionCache.Item {
 
@@ -180,6 +187,11 @@ final class PackedIndex implements DescriptionCache.Item {
 
     /** The count and the checksum are for the footer. */
     StoredBlock encode(BlockCodec codec, long count, int checksum) {
+        return encode(codec, count, checksum, Optional.empty());
+    }
+
+    StoredBlock encode(
+            BlockCodec codec, long count, int checksum, Optional<CrossingTransactions> crossing) {
         Buffer out = Buffer.buffer();
         VarBytes.append(out, logicalBytes);
         VarBytes.append(out, oldestMillis);
@@ -191,19 +203,24 @@ final class PackedIndex implements DescriptionCache.Item {
             VarBytes.appendDifference(out, row.timestampMillisMax() - last.timestampMillisMax());
             last = row;
         }
-        if (codec.format == 1) {
-            return StoredBlock.of(StoredBlock.INDEX, codec, List.of(out.getBytes()));
+        var sections = new ArrayList<>(List.of(out.getBytes()));
+        ByteBuffer footer = null;
+        if (codec.format > 1) {
+            sections.add(encodeLengths());
+            footer =
+                    new PackedFooter(positions[placedBlocks], count, placedBlocks + 1, checksum)
+                            .encode();
         }
+        crossing.map(CrossingTransactions::encode).ifPresent(sections::add);
+        return StoredBlock.of(StoredBlock.INDEX, codec, sections, footer);
+    }
+
+    private byte[] encodeLengths() {
         Buffer lengths = Buffer.buffer();
         for (int number = 0; number < placedBlocks; number++) {
             VarBytes.append(lengths, lengthOf(number));
         }
-        var footer = new PackedFooter(positions[placedBlocks], count, placedBlocks + 1, checksum);
-        return StoredBlock.of(
-                StoredBlock.INDEX,
-                codec,
-                List.of(out.getBytes(), lengths.getBytes()),
-                footer.encode());
+        return lengths.getBytes();
     }
 
     static PackedIndex decode(StoredBlock stored) {

@@ -6,6 +6,7 @@ import io.walrus.internal.BatchCodec;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.producer.CrossingTransactions;
 import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.task.Reservation;
 import io.walrus.node.task.TimeSlice;
@@ -121,6 +122,7 @@ public final class PackedWriter {
     private double inputShare;
 
     private Optional<SegmentSummary> summary = Optional.empty();
+    private Optional<CrossingTransactions> crossing = Optional.empty();
     private long logicalBytes;
     private long nextOffset;
     private long storedBytes;
@@ -225,6 +227,11 @@ public final class PackedWriter {
         this.summary = summary;
     }
 
+    /** Sets what remains of the markers of a merged or compacted segment. */
+    public void describeRewritten(CrossingTransactions transactions) {
+        crossing = Optional.of(transactions);
+    }
+
     /**
      * Verifies the stream and seals it. The segment is then durable and can be read.
      *
@@ -239,7 +246,7 @@ public final class PackedWriter {
         if (storesSummary()) {
             write(StoredBlock.summary(codec, summary));
         }
-        write(index.encode(codec, count, (int) checksum.getValue()));
+        write(index.encode(codec, count, (int) checksum.getValue(), crossing));
         sink.seal();
         close();
         return index.size(count);

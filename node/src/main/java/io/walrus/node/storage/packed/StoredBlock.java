@@ -2,6 +2,7 @@ package io.walrus.node.storage.packed;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.format.VarBytes;
+import io.walrus.node.storage.producer.CrossingTransactions;
 import io.walrus.node.storage.producer.SegmentSummary;
 import io.walrus.node.storage.producer.SegmentTransactions;
 import io.walrus.wal.WalException;
@@ -128,6 +129,18 @@ public final class StoredBlock {
                             Buffer.buffer(section(0)), SegmentTransactions.decode(numbers(1))));
         } catch (IndexOutOfBoundsException malformed) {
             throw damaged("the summary ends within a number");
+        }
+    }
+
+    /** Returns what the {@link PackedIndex} of a rewritten segment says about its transactions. */
+    public Optional<CrossingTransactions> readCrossingTransactions() {
+        boolean hasFooter = require(INDEX).format() > 1;
+        try {
+            return sections.size() > (hasFooter ? 3 : 1)
+                    ? Optional.of(CrossingTransactions.decode(numbers(hasFooter ? 2 : 1)))
+                    : Optional.empty();
+        } catch (IndexOutOfBoundsException malformed) {
+            throw damaged("the index ends within a transaction");
         }
     }
 

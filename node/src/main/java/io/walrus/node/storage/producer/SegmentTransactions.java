@@ -2,6 +2,7 @@ package io.walrus.node.storage.producer;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.TransactionCheckpoint.Open;
 import io.walrus.metadata.TransactionCheckpoint.Status;
 import io.walrus.node.storage.format.VarBytes;
@@ -10,6 +11,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What one segment's own entries show about its transactions. Committed ones take no memory. Any
@@ -76,6 +78,15 @@ public final class SegmentTransactions {
             return Status.OPEN;
         }
         return indexOfAborted(transaction) >= 0 ? Status.ABORTED : Status.COMMITTED;
+    }
+
+    /** Likewise, but takes the status of a transaction without a marker from the checkpoint. */
+    public Status statusOf(
+            long transaction, Optional<TransactionCheckpoint> checkpoint, int segment) {
+        Status byMarker = statusOf(transaction);
+        return byMarker == Status.OPEN && checkpoint.isPresent()
+                ? checkpoint.get().statusOf(transaction, segment)
+                : byMarker;
     }
 
     /** The transactions without a marker, oldest first, given the number of this segment. */

@@ -18,7 +18,6 @@ import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.TimestampIndex;
 import io.walrus.node.storage.producer.ProducerHistoryFormat;
 import io.walrus.node.storage.producer.SegmentSummary;
-import io.walrus.node.storage.producer.SegmentTransactions;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.node.storage.remote.Manifest.Piece;
 import io.walrus.node.storage.remote.RemoteStore;
@@ -291,11 +290,10 @@ public final class RemoteReads implements CopyReads {
                                 summaryOf(object).transactions(),
                                 topic.transactions());
                     }
-                    return TransactionFilter.ofFolded(
-                            object.summary()
-                                    .map(SegmentSummary::transactions)
-                                    .orElseGet(SegmentTransactions::new),
-                            piece.copy().aborted());
+                    List<Long> aborted = piece.copy().aborted();
+                    return object.summary()
+                            .map(all -> TransactionFilter.ofFolded(all.transactions(), aborted))
+                            .orElseGet(() -> TransactionFilter.ofRewritten(aborted));
                 }
 
                 @Override

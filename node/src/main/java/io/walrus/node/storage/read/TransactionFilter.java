@@ -80,6 +80,15 @@ final class TransactionFilter {
                                 : Status.COMMITTED);
     }
 
+    /** A piece that was rewritten has only committed records, unless an attach has aborted some. */
+    static TransactionFilter ofRewritten(List<Long> aborted) {
+        return new TransactionFilter(
+                Isolation.COMMITTED,
+                Set.copyOf(aborted),
+                new SegmentTransactions(),
+                transaction -> Status.COMMITTED);
+    }
+
     Action actionFor(long offset, ByteBuffer stored) {
         if (isolation != Isolation.STORED && EntryHeader.isMarker(stored)) {
             return Action.SKIP;

@@ -7,6 +7,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.node.storage.Golden;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.SegmentJob;
+import io.walrus.node.storage.producer.CrossingTransactions;
 import io.walrus.wal.Entry;
 import io.walrus.wal.WalException;
 import java.io.IOException;
@@ -127,6 +128,29 @@ final class PackedFormatsTest extends PackedFixture {
                 .containsExactlyElementsOf(Golden.lines("description-2.hex"));
         assertThat(get(reopen(store, "a", ZSTD).reads().offsetAtTimestamp(WRITTEN, 0, MILLIS + 77)))
                 .hasValue(77);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void goldenIndexHasTheCrossingTransactions(int version) throws IOException {
+        format = version;
+        var builder = new CrossingTransactions.Builder();
+        builder.addMarker(300, true);
+        builder.addRecord(301, 7, 0);
+        builder.addMarker(301, true);
+        builder.addRecord(302, 8, 2);
+        builder.add(CrossingTransactions.unknownUntil(MILLIS), 3, MILLIS);
+        builder.addRecord(303, 9, 4);
+        CrossingTransactions crossing = builder.build(false);
+        SegmentStore store = open("a", DEFLATE);
+        PackedWriter writer = store.packed().writer(COMPACTED, COUNT, false);
+        writer.describeRewritten(crossing);
+        writer.finish();
+        List<Buffer> blocks = get(store.packed().blocks(COMPACTED, 0, 1 << 20, false));
+        byte[] golden = Golden.lines("crossing-transactions.hex").get(version - 1);
+
+        assertThat(blocks.get(blocks.size() - 1).getBytes()).isEqualTo(golden);
+        assertThat(new StoredBlock(golden).readCrossingTransactions()).contains(crossing);
     }
 
     @Test
