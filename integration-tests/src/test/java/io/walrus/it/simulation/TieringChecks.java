@@ -13,6 +13,7 @@ import io.walrus.node.peer.PeerTransport.Connection;
 import io.walrus.node.segment.tiering.GarbageDeletion;
 import io.walrus.node.storage.remote.CatalogKey;
 import io.walrus.node.storage.remote.Manifest;
+import io.walrus.node.storage.remote.ObjectKey;
 import io.walrus.node.storage.remote.RemoteStore;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -41,6 +42,7 @@ final class TieringChecks {
     private final Set<String> written = new HashSet<>();
     private final Set<String> deletable = new HashSet<>();
     private final Set<String> writtenByCopies = new HashSet<>();
+    private final Set<String> expiredManifests = new HashSet<>();
 
     private final Map<String, List<String>> manifests = new HashMap<>();
     private ClusterMetadata checked = ClusterMetadata.EMPTY;
@@ -106,6 +108,7 @@ final class TieringChecks {
                             deletable.add(key);
                             if (reason == Tiering.Garbage.EXPIRED_WITH_PIECES) {
                                 deletable.addAll(piecesOf(key));
+                                expiredManifests.add(key);
                             }
                         });
     }
@@ -155,9 +158,22 @@ final class TieringChecks {
             beforeDeleteOf(CatalogKey.parse(key).orElseThrow());
             return;
         }
-        if (!owns(key) || !deletable.contains(key) || referenced().contains(key)) {
+        boolean isGarbage = deletable.contains(key) || isLeftByCopy(key);
+        if (!owns(key) || !isGarbage || referenced().contains(key)) {
             time.fail("OnlyGarbageIsDeleted: %s is not garbage of this cluster".formatted(key));
         }
+    }
+
+    /**
+     * The pieces of a lost manifest are found by their segments' numbers. That includes what a copy
+     * of the cluster had uploaded for those segments, which nobody needs once it is destroyed.
+     */
+    private boolean isLeftByCopy(String key) {
+        return writtenByCopies.contains(key)
+                && expiredManifests.stream()
+                        .filter(store::wasDamaged)
+                        .flatMap(manifest -> ObjectKey.parse(manifest).stream())
+                        .anyMatch(manifest -> manifest.covers(key));
     }
 
     private void beforeDeleteOf(CatalogKey key) {
