@@ -149,6 +149,8 @@ public record CrossingTransactions(
         }
 
         /**
+         * Describes the output.
+         *
          * @param isOldest whether the output is its partition's first segment, before which no
          *     transaction has records
          */

@@ -2,7 +2,6 @@ package io.walrus.node.storage.producer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.walrus.node.storage.producer.CrossingTransactions.Builder;
 import io.walrus.node.storage.producer.CrossingTransactions.Start;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -12,9 +11,9 @@ final class CrossingTransactionsTest {
 
     @Test
     void keepsOnlyTheFirstTransactionOfAProducerHoweverOftenItIsMerged() {
-        var merged = new Builder();
+        var merged = new CrossingTransactions.Builder();
         for (long first = 100; first < 1_000; first += 100) {
-            var input = new Builder();
+            var input = new CrossingTransactions.Builder();
             for (long number = first; number < first + 100; number++) {
                 commit(input, number, PRODUCER);
             }
@@ -28,7 +27,7 @@ final class CrossingTransactionsTest {
 
     @Test
     void markerThatArrivesLateStillCounts() {
-        var segment = new Builder();
+        var segment = new CrossingTransactions.Builder();
         segment.addRecord(1, PRODUCER, 0);
         commit(segment, 2, PRODUCER);
         segment.addMarker(1, true);
@@ -38,10 +37,10 @@ final class CrossingTransactionsTest {
 
     @Test
     void transactionEndsInALaterInputThatHasOnlyItsMarker() {
-        var later = new Builder();
+        var later = new CrossingTransactions.Builder();
         later.addMarker(1, true);
         later.addRecord(2, PRODUCER, 3);
-        var merged = new Builder();
+        var merged = new CrossingTransactions.Builder();
         merged.addRecord(1, PRODUCER, 0);
         merged.add(later.build(false), 10, 1);
 
@@ -51,11 +50,11 @@ final class CrossingTransactionsTest {
 
     @Test
     void transactionThatAFullListMayOmitBecomesUnknownInsteadOfUnfinished() {
-        var crowded = new Builder();
+        var crowded = new CrossingTransactions.Builder();
         for (long number = 2; number < CrossingTransactions.ENDED_MAX + 3; number++) {
             commit(crowded, number, PRODUCER + number);
         }
-        var merged = new Builder();
+        var merged = new CrossingTransactions.Builder();
         merged.addRecord(1, PRODUCER, 0);
         merged.add(crowded.build(false), 1, 5_000);
 
@@ -66,7 +65,8 @@ final class CrossingTransactionsTest {
         assertThat(result.unknownUntilMillis()).isEqualTo(5_000);
     }
 
-    private static void commit(Builder segment, long transaction, long producer) {
+    private static void commit(
+            CrossingTransactions.Builder segment, long transaction, long producer) {
         segment.addRecord(transaction, producer, 0);
         segment.addMarker(transaction, true);
     }
