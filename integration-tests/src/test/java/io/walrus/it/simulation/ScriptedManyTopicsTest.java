@@ -8,9 +8,11 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
+import io.walrus.node.storage.engine.UnsureSegments;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import io.walrus.wal.FsyncPolicy;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -25,6 +27,31 @@ final class ScriptedManyTopicsTest {
             IntStream.range(0, 300).mapToObj(number -> "topic-" + number).toList();
 
     private final Timeline time = new Timeline(1, Optional.empty());
+
+    @Test
+    void unsureNodeBecomesSureOfAllItsSegmentsWithinSeconds() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    script.cluster.levels.upgrade(FeatureLevel.BATCHES);
+                    Machine victim = script.cluster.machine(3);
+                    assertThat(victim.shutDown()).isTrue();
+                    victim.fsync = Optional.of(FsyncPolicy.none());
+                    victim.start();
+                    new Convergence(script.cluster).await();
+                    askAll(script, Command.Register::new);
+                    askAll(script, topic -> new Command.Append(topic, Buffer.buffer(topic)));
+                    victim.cutPower();
+                    victim.start();
+                    UnsureSegments unsure =
+                            victim.running().orElseThrow().store().replicas().unsure();
+                    assertThat(time.runUntil(() -> !unsure.isUnlimited(), 5_000)).isTrue();
+                    assertThat(unsure.list()).hasSizeGreaterThan(TOPICS.size() / 2);
+
+                    assertThat(time.runUntil(() -> unsure.list().isEmpty(), 8_000)).isTrue();
+                });
+    }
 
     @Test
     void segmentsAreRecoveredAndRepairedWithFewRequests() {

@@ -278,6 +278,24 @@ final class ScriptedUnsureReplicaTest {
     }
 
     @Test
+    void waitIsReportedAlthoughRolloversMoveTheRecovery() {
+        run(
+                RARELY,
+                () -> {
+                    loseFollowersEntriesWhileLeaderIsDown();
+                    time.runFor(6_000);
+                    for (int round = 0; round < 8; round++) {
+                        script.append(List.of("later"));
+                        script.clients.insist(new Command.Roll(TOPIC));
+                        time.runFor(2_000);
+                        if (round >= 5) {
+                            assertReportsWaitFor(leader, follower);
+                        }
+                    }
+                });
+    }
+
+    @Test
     void secondCrashErasesNoDoubt() {
         run(
                 RARELY,
@@ -589,6 +607,10 @@ final class ScriptedUnsureReplicaTest {
 
     private void assertWaitsFor(Machine intact, Machine unsure) {
         time.runUntil(() -> !script.stalls().isEmpty(), 2 * STALL_MILLIS);
+        assertReportsWaitFor(intact, unsure);
+    }
+
+    private void assertReportsWaitFor(Machine intact, Machine unsure) {
         assertThat(state()).isEqualTo(SegmentState.SEALING);
         for (Node node : script.cluster.serving()) {
             List<HealthReason> reasons = node.health().verdict().reasons();

@@ -152,6 +152,12 @@ public final class Stalls implements MaintainedPart {
             }
         }
 
+        /** The work has been waiting since that time, perhaps on another node at first. */
+        public void waitingSince(long nanos, String why) {
+            cause = why;
+            progressNanos = nanos;
+        }
+
         private boolean mayLog() {
             if (!isLogged && admitToLog()) {
                 isLogged = true;

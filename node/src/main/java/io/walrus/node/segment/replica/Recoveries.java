@@ -22,6 +22,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +68,10 @@ final class Recoveries {
     private final Set<StoredSegment> failed = new LinkedHashSet<>();
     private final Map<StoredSegment, RecoveryRun> running = new LinkedHashMap<>();
     private final Set<StoredSegment> recent = new LinkedHashSet<>();
+
+    /** When this node first saw each segment sealing, since a rollover moves its recovery. */
+    private final Map<StoredSegment, Long> seenNanos = new ConcurrentHashMap<>();
+
     private final RecoveryPause pause = new RecoveryPause();
     private long ticks;
     private volatile boolean isStopped;
@@ -106,13 +112,22 @@ final class Recoveries {
         }
     }
 
+    /** Periodically: forgets the segments that no longer need a recovery. */
+    void monitor() {
+        seenNanos.keySet().removeIf(segment -> !RecoveryRun.isNeeded(segment, metadata.view()));
+    }
+
+    private long firstSeenNanos(StoredSegment segment) {
+        return seenNanos.computeIfAbsent(segment, first -> links.scheduler().nanoTime());
+    }
+
     /** Starts no further run. */
     void stop() {
         isStopped = true;
     }
 
     private void queue(TopicMetadata topic, boolean isUrgent) {
-        if (isStopped || !recovers(topic)) {
+        if (isStopped) {
             return;
         }
         ClusterMetadata view = metadata.view();
@@ -120,6 +135,10 @@ final class Recoveries {
             if (segment.state() == SegmentState.SEALING
                     && segment.isReplicated()
                     && !segment.isLost(view)) {
+                firstSeenNanos(StoredSegment.of(topic, segment.number()));
+                if (!recovers(topic)) {
+                    continue;
+                }
                 Set<StoredSegment> queue =
                         isUrgent ? urgent : hasLiveQuorum(view, segment) ? ordinary : doubtful;
                 enqueue(StoredSegment.of(topic, segment.number()), queue, isUrgent);
@@ -199,8 +218,8 @@ final class Recoveries {
             return;
         }
         TopicMetadata topic = segment.topic().knownIn(view).orElseThrow();
-        Stalls.Work work =
-                segment.track(stalls, Stalls.Kind.SEAL, () -> isNeeded(segment, metadata.view()));
+        BooleanSupplier isOwn = () -> isNeeded(segment, metadata.view());
+        Stalls.Work work = segment.track(stalls, Stalls.Kind.SEAL, isOwn);
         var run =
                 new RecoveryRun(
                         metadata,
@@ -209,7 +228,7 @@ final class Recoveries {
                         liveNodes,
                         topic,
                         segment.knownIn(view).orElseThrow(),
-                        work);
+                        new RecoveryRun.Task(work, isOwn, firstSeenNanos(segment)));
         synchronized (this) {
             if (running.putIfAbsent(segment, run) != null) {
                 return;

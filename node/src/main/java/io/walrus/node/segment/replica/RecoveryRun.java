@@ -23,12 +23,15 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Stalls;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -55,6 +58,14 @@ final class RecoveryRun {
     /** After this time, insufficient answers are reported, and the next run asks again. */
     private static final long MILLIS_MAX = 6_000;
 
+    /**
+     * This node's task of recovering the segment, which may take several runs.
+     *
+     * @param isOwn false once the segment is sealed, or another node has to recover it
+     * @param seenNanos when this node first saw the segment sealing
+     */
+    record Task(Stalls.Work work, BooleanSupplier isOwn, long seenNanos) {}
+
     private final MetadataService metadata;
     private final ReplicaLinks links;
     private final SegmentStore store;
@@ -62,6 +73,7 @@ final class RecoveryRun {
     private final TopicMetadata topic;
     private final SegmentMetadata segment;
     private final StoredSegment stored;
+    private final Task task;
     private final Stalls.Work work;
 
     private final List<SegmentRecovery.Answer> answers = new ArrayList<>();
@@ -72,6 +84,9 @@ final class RecoveryRun {
 
     private final AtomicLong sufficientMillis = new AtomicLong();
 
+    /** The number of answers for which the wait was last reported. */
+    private final AtomicInteger reportedAnswers = new AtomicInteger();
+
     RecoveryRun(
             MetadataService metadata,
             ReplicaLinks links,
@@ -79,7 +94,7 @@ final class RecoveryRun {
             Supplier<Set<Integer>> liveNodes,
             TopicMetadata topic,
             SegmentMetadata segment,
-            Stalls.Work work) {
+            Task task) {
         this.metadata = metadata;
         this.links = links;
         this.store = store;
@@ -87,7 +102,8 @@ final class RecoveryRun {
         this.topic = topic;
         this.segment = segment;
         this.stored = StoredSegment.of(topic, segment.number());
-        this.work = work;
+        this.task = task;
+        this.work = task.work();
     }
 
     /** Whether the segment still waits for its count, and can get one. */
@@ -126,9 +142,20 @@ final class RecoveryRun {
             return true;
         }
         List<Integer> holders = segment.holders(metadata.view());
-        return SegmentRecovery.isSufficient(segment, holders, told)
-                ? !awaitsReplica(holders, told, sufficientMillis.addAndGet(passedMillis))
-                : ageMillis() >= MILLIS_MAX;
+        if (SegmentRecovery.isSufficient(segment, holders, told)) {
+            return !awaitsReplica(holders, told, sufficientMillis.addAndGet(passedMillis));
+        }
+        if (Collections.disjoint(silentAmong(holders, told), liveNodes.get())
+                && reportedAnswers.getAndSet(told.size()) != told.size()) {
+            work.waitingSince(task.seenNanos(), whatIsAwaited(told));
+        }
+        return ageMillis() >= MILLIS_MAX || !task.isOwn().getAsBoolean();
+    }
+
+    private static List<Integer> silentAmong(
+            List<Integer> holders, List<SegmentRecovery.Answer> told) {
+        List<Integer> answered = nodesOf(told);
+        return holders.stream().filter(node -> !answered.contains(node)).sorted().toList();
     }
 
     private boolean isOver() {
@@ -165,10 +192,8 @@ final class RecoveryRun {
 
     private boolean awaitsReplica(
             List<Integer> holders, List<SegmentRecovery.Answer> told, long waitedMillis) {
-        List<Integer> answered = nodesOf(told);
         Set<Integer> live = liveNodes.get();
-        return holders.stream()
-                .filter(node -> !answered.contains(node))
+        return silentAmong(holders, told).stream()
                 .anyMatch(
                         node ->
                                 live.contains(node)
@@ -225,12 +250,7 @@ final class RecoveryRun {
 
     /** Health quotes this text once the seal has stalled. */
     private String whatIsAwaited(List<SegmentRecovery.Answer> told) {
-        List<Integer> answered = nodesOf(told);
-        List<Integer> silent =
-                segment.holders(metadata.view()).stream()
-                        .filter(node -> !answered.contains(node))
-                        .sorted()
-                        .toList();
+        List<Integer> silent = silentAmong(segment.holders(metadata.view()), told);
         List<Integer> unsure = unsureAmong(told);
         String why =
                 unsure.isEmpty()

@@ -125,6 +125,7 @@ public final class Replication implements Replicas, MaintainedPart {
     public void monitor() {
         damaged.monitor();
         repair.monitor();
+        recoveries.monitor();
     }
 
     /** Moves the recovery of a topic to the front of the queue, because a client waits for it. */
@@ -150,9 +151,9 @@ public final class Replication implements Replicas, MaintainedPart {
         return decommission.begin();
     }
 
-    /** Lists the segments that only that node can recover in full; see {@link RemovalCheck}. */
+    /** Lists the segments that only that node can recover in full; see {@link AwaitedNode}. */
     public CompletionStage<List<StoredSegment>> recoveriesThatNeed(int node) {
-        return new RemovalCheck(links, liveWithSelf(), node).segmentsInNeed();
+        return new AwaitedNode(links, liveWithSelf(), node).segmentsInNeed();
     }
 
     /** How many segments have to be copied before this node may leave. */

@@ -20,14 +20,14 @@ import java.util.concurrent.CompletionStage;
  * unsure. The metadata counts every replica as intact, so it would let that node be removed without
  * force. Any thread; nothing blocks.
  */
-final class RemovalCheck {
+final class AwaitedNode {
 
     private final ReplicaLinks links;
     private final ClusterMetadata view;
     private final Set<Integer> live;
     private final int node;
 
-    RemovalCheck(ReplicaLinks links, Set<Integer> live, int node) {
+    AwaitedNode(ReplicaLinks links, Set<Integer> live, int node) {
         this.links = links;
         this.view = links.view();
         this.live = live;
