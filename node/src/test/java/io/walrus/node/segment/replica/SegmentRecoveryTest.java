@@ -156,7 +156,7 @@ final class SegmentRecoveryTest {
                 CursorPosition.START,
                 Optional.empty(),
                 false,
-                false);
+                true);
     }
 
     private static Answer damaged(int node, long count, long offset) {
