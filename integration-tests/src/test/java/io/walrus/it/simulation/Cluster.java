@@ -75,7 +75,7 @@ final class Cluster {
     Cluster copy(ClusterMetadata state) {
         var copy = new Cluster(time, setup);
         tiering.ifPresent(checks -> TieringChecks.attach(copy, checks.store));
-        copy.consensus.recover(state);
+        copy.consensus.continueFrom(consensus, state);
         machines.forEach(machine -> copy.machines.add(machine.copyFor(copy)));
         return copy;
     }

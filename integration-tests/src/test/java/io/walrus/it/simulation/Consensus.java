@@ -14,34 +14,43 @@ import io.walrus.metadata.lease.LeaseTable;
 import io.walrus.metadata.lease.LeaseTerms;
 import io.walrus.metadata.lease.Takeovers;
 import io.walrus.metadata.raft.membership.SimulatedVoters;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands in for Raft's elections and replication. A leader commits a proposal while it can reach a
- * majority of the voters; what it could not commit, the next leader may still commit. Proposals are
- * applied by the real {@link ClusterMetadata}, and the leader decides about leases with the real
- * {@link Takeovers}.
+ * Stands in for JRaft's messages and timers. Each member keeps its log and its vote in the
+ * production storage, and elections follow Raft's rules on what those files hold. An entry is
+ * committed when a majority of the voters has stored it, and the run fails if a leader lacks one.
+ * Proposals are applied by the real {@link ClusterMetadata}, and the leader decides about leases
+ * with the real {@link Takeovers}.
  */
 final class Consensus {
 
     static final LeaseTerms TERMS = new LeaseTerms(1_500, 150);
     static final int HEARTBEAT_MILLIS = 100;
 
+    private static final int FOUNDER = 1;
     private static final long COMMIT_NANOS = 500_000;
 
-    private record Term(Member leader, LeaseTable leases, Takeovers takeovers) {}
+    /**
+     * @param first the entry with which the leader has begun its term
+     */
+    private record Term(Member leader, RaftEntry first, LeaseTable leases, Takeovers takeovers) {}
 
     private final Timeline time;
     private final Network network;
@@ -49,12 +58,23 @@ final class Consensus {
     /** By version. A command that creates several partitions skips versions. */
     private final NavigableMap<Long, ViewChange> log = new TreeMap<>();
 
-    private final List<Proposal> uncommitted = new ArrayList<>();
+    /** The version to which each committed entry was applied, by the entry's index. */
+    private final Map<Long, Long> versionsBefore = new HashMap<>();
+
+    /** Decides how far writes get, without changing the order of the other events. */
+    private SplittableRandom progress = new SplittableRandom(0);
+
     private final SortedMap<Integer, Member> running = new TreeMap<>();
     private final SimulatedVoters voters = new SimulatedVoters();
     private Consumer<MetadataCommand> whenApplied = command -> {};
     private Consumer<MetadataCommand> whenLevelRises = command -> {};
     private @Nullable Term term;
+    private RaftEntry committed = RaftEntry.origin();
+
+    /** The end of the latest leader's log, which its own files may lack. */
+    private RaftEntry appended = committed;
+
+    private boolean mayLoseEntries;
     private long electionMillis;
     private int levelMax = FeatureLevel.NEWEST;
 
@@ -86,14 +106,43 @@ final class Consensus {
         levelMax = level;
     }
 
-    /** Continues from the state that {@code node recover} has written. No node may be running. */
+    /**
+     * Continues from the state that {@code node recover} has written, with empty Raft logs. No node
+     * may be running.
+     */
     void recover(ClusterMetadata recovered) {
+        committed = committed.withNumber(0);
+        appended = committed;
+        continueFrom(recovered);
+    }
+
+    /** Continues the Raft logs of a cluster whose disks this one has copied, with that state. */
+    void continueFrom(Consensus original, ClusterMetadata found) {
+        committed = original.committed;
+        appended = original.appended;
+        voters.copyFrom(original.voters);
+        continueFrom(found);
+    }
+
+    private void continueFrom(ClusterMetadata found) {
         var barrier = new MetadataCommand.Barrier();
-        ClusterMetadata next = recovered.apply(barrier).next();
+        ClusterMetadata next = found.apply(barrier).next();
         log.put(next.version(), ViewChange.whole(next));
-        uncommitted.clear();
         term = null;
         whenApplied.accept(barrier);
+    }
+
+    /** Lets a leader lack committed entries, which takes the state back to before them. */
+    void allowLostEntries() {
+        mayLoseEntries = true;
+    }
+
+    RaftEntry committed() {
+        return committed;
+    }
+
+    long committedIndex() {
+        return committed.index;
     }
 
     /** The newest committed state. */
@@ -138,8 +187,10 @@ final class Consensus {
 
     private void tick() {
         time.afterMillis(HEARTBEAT_MILLIS, this::tick);
+        running.values().forEach(this::resolveDoubt);
+        Optional.ofNullable(term).ifPresent(now -> commitThrough(now, now.first()));
         Term now = term;
-        if (now != null && hasMajority(now.leader())) {
+        if (now != null && isConfirmed(now)) {
             electionMillis = time.millis() + time.between(500, 800);
             int leader = now.leader().process.id;
             voters.review(state(), leader, id -> follows(id, leader), time.millis());
@@ -151,8 +202,23 @@ final class Consensus {
         }
     }
 
+    /** An unsure member asks the voters that it can reach for their logs. */
+    private void resolveDoubt(Member member) {
+        if (!member.raft.isUnsure() || !isCurrent(member)) {
+            return;
+        }
+        for (Member other : running.values()) {
+            if (!other.equals(member) && answers(other, member)) {
+                member.raft.ask(other.raft, voters());
+            }
+        }
+        if (member.raft.becomeSure(voters())) {
+            time.note("node " + member.process.id + " is sure of its Raft log again");
+        }
+    }
+
     private void elect() {
-        List<Member> candidates = running.values().stream().filter(this::hasMajority).toList();
+        List<Member> candidates = running.values().stream().filter(this::canWin).toList();
         term = null;
         if (candidates.isEmpty()) {
             return;
@@ -162,6 +228,7 @@ final class Consensus {
 
     /** Transfers the leadership, if this member has it, to a node that is not draining. */
     void handOver(Member leader) {
+        termOf(leader).ifPresent(this::replicate);
         List<Member> candidates =
                 running.values().stream()
                         .filter(
@@ -169,20 +236,133 @@ final class Consensus {
                                         !member.equals(leader)
                                                 && !state().isDraining(member.process.id))
                         .filter(member -> network.connects(leader.process.id, member.process.id))
-                        .filter(this::hasMajority)
+                        .filter(this::canWin)
                         .toList();
         if (confirmedTermOf(leader).isPresent() && !candidates.isEmpty()) {
             beginTerm(time.oneOf(candidates));
         }
     }
 
+    private boolean canWin(Member candidate) {
+        return !candidate.raft.isUnsure()
+                && hasMajority(candidate, voter -> voter.raft.supports(candidate.raft, voters()));
+    }
+
     private void beginTerm(Member leader) {
         time.note("node " + leader.process.id + " leads the metadata");
-        uncommitted.subList(0, time.between(0, uncommitted.size())).forEach(this::commit);
-        uncommitted.clear();
+        long number = collectVotes(leader);
+        requireCommittedEntries(leader);
+        progress = new SplittableRandom(time.random().nextInt());
+        appended = leader.raft.last().append(number, Optional.empty());
         var leases = new LeaseTable(TERMS, leader.process.nanoTime());
-        term = new Term(leader, leases, new Takeovers(leases, seal -> proposeSeal(leader, seal)));
+        var takeovers = new Takeovers(leases, seal -> proposeSeal(leader, seal));
+        var begun = new Term(leader, appended, leases, takeovers);
+        term = begun;
+        commitThrough(begun, begun.first());
         leader.advance(state().version());
+    }
+
+    /** Has the voters store their votes, and returns the new term. */
+    private long collectVotes(Member candidate) {
+        List<RaftReplica> asked =
+                running.values().stream()
+                        .filter(voter -> answers(voter, candidate))
+                        .map(voter -> voter.raft)
+                        .toList();
+        long number = 1 + asked.stream().mapToLong(RaftReplica::term).max().orElseThrow();
+        if (number <= appended.term && !state().nodes().isEmpty()) {
+            time.fail("the voters have forgotten term %d".formatted(appended.term));
+        }
+        for (RaftReplica voter : asked) {
+            if (voter.supports(candidate.raft, voters())) {
+                voter.vote(number, candidate.raft);
+            }
+        }
+        return number;
+    }
+
+    /** Raft's promise of leader completeness. A founder has not promised anything yet. */
+    private void requireCommittedEntries(Member leader) {
+        RaftEntry kept = committed.sharedWith(leader.raft.last());
+        if (kept.equals(committed)) {
+            return;
+        }
+        String loss =
+                "node %d leads the metadata without the committed Raft entries %d to %d"
+                        .formatted(leader.process.id, kept.index + 1, committed.index);
+        if (mayLoseEntries || state().nodes().isEmpty()) {
+            time.note(loss);
+        } else {
+            time.fail(loss);
+        }
+        long version = versionsBefore.getOrDefault(kept.index + 1, log.lastKey());
+        log.tailMap(version, false).clear();
+        committed = kept;
+        for (Member member : running.values()) {
+            if (member.process.isAlive() && member.view().version() > version) {
+                throw new AssertionError(
+                        loss + ", which node " + member.process.id + " has applied");
+            }
+        }
+    }
+
+    /** Has the leader, and every member that it can reach, store its log. */
+    private void replicate(Term now) {
+        replicate(now, member -> true);
+    }
+
+    private void replicate(Term now, Predicate<Member> isInTime) {
+        for (Member member : running.values()) {
+            if (!receivesLog(member, now)) {
+                continue;
+            }
+            if (member.raft.term() > now.first().term) {
+                time.note("node " + member.process.id + " has a later term than the leader");
+                now.leader().raft.meetTerm(member.raft.term());
+                term = null;
+            } else if (isInTime.test(member)) {
+                member.raft.store(appended);
+            }
+        }
+    }
+
+    private boolean receivesLog(Member member, Term now) {
+        return now.equals(term)
+                && now.leader().process.isRunning()
+                && follows(member.process.id, now.leader().process.id);
+    }
+
+    /**
+     * Leaves a member that is about to lose its power in the middle of a write, half of the time.
+     */
+    void beforePowerCut(Member member) {
+        Term now = term;
+        if (now != null
+                && receivesLog(member, now)
+                && member.raft.term() == now.first().term
+                && progress.nextBoolean()) {
+            appended = appended.append(appended.term, Optional.empty());
+            member.raft.storeUntilPowerCut(appended, 1 + progress.nextInt(2));
+        }
+    }
+
+    /**
+     * Returns whether that entry of the leader's term is committed. Each entry needs its own
+     * majority, because the one before may have changed the voters.
+     */
+    private boolean commitThrough(Term now, RaftEntry last) {
+        replicate(now);
+        for (RaftEntry entry : last.after(committed.index)) {
+            if (!now.equals(term)
+                    || !hasMajority(now.leader(), voter -> voter.raft.last().equals(appended))) {
+                return false;
+            }
+            versionsBefore.put(entry.index, state().version());
+            committed = entry;
+            entry.proposal.map(this::commit).ifPresent(now.takeovers()::onChange);
+            replicate(now);
+        }
+        return true;
     }
 
     private void proposeSeal(Member leader, MetadataCommand seal) {
@@ -190,36 +370,49 @@ final class Consensus {
                 .thenRun(() -> termOf(leader).ifPresent(now -> now.takeovers().sealEnded(seal)));
     }
 
-    /** The first node of a cluster is its own majority. */
-    private boolean hasMajority(Member candidate) {
-        if (!candidate.process.isRunning() || state().nodes().isEmpty()) {
-            return candidate.process.isRunning() && candidate.process.id == 1;
-        }
-        int votes = 0;
+    /** Whether the leader has committed an entry of its own, and a majority still follows it. */
+    private boolean isConfirmed(Term now) {
+        return committed.index >= now.first().index
+                && hasMajority(now.leader(), voter -> voter.raft.term() <= now.first().term);
+    }
+
+    /** Whether a voter can reach a majority that agrees, and agrees itself. */
+    private boolean hasMajority(Member asking, Predicate<Member> agrees) {
+        int count = 0;
         for (Member member : running.values()) {
-            votes +=
-                    votes(member) && network.connects(candidate.process.id, member.process.id)
-                            ? 1
-                            : 0;
+            count += answers(member, asking) && agrees.test(member) ? 1 : 0;
         }
-        return votes(candidate) && votes > voters.in(state()).size() / 2;
+        return votes(asking) && agrees.test(asking) && count > voters().size() / 2;
+    }
+
+    /** The first node of a cluster is its own majority. */
+    private Set<Integer> voters() {
+        return state().nodes().isEmpty() ? Set.of(FOUNDER) : voters.in(state());
+    }
+
+    private boolean answers(Member voter, Member asking) {
+        return votes(voter) && network.connects(asking.process.id, voter.process.id);
     }
 
     private boolean follows(int id, int leader) {
         Member member = running.get(id);
-        return member != null && isUpToDate(member) && network.connects(leader, id);
+        return member != null && isCurrent(member) && network.connects(leader, id);
     }
 
     private boolean votes(Member member) {
-        return voters.in(state()).contains(member.process.id) && isUpToDate(member);
+        return voters().contains(member.process.id) && isCurrent(member);
     }
 
-    private boolean isUpToDate(Member member) {
+    /**
+     * Whether the member can write, and is neither an old copy nor a store that has yet to join.
+     */
+    private boolean isCurrent(Member member) {
         NodeMetadata registered = state().nodes().get(member.process.id);
         return member.process.isRunning()
                 && !member.isLogStuck()
-                && registered != null
-                && member.continues(registered);
+                && (registered == null
+                        ? state().nodes().isEmpty() && member.process.id == FOUNDER
+                        : member.continues(registered));
     }
 
     private Optional<Term> termOf(Member leader) {
@@ -227,7 +420,7 @@ final class Consensus {
     }
 
     private Optional<Term> confirmedTermOf(Member leader) {
-        return termOf(leader).filter(now -> hasMajority(leader));
+        return termOf(leader).filter(this::isConfirmed);
     }
 
     /** A proposal has reached a node that was the leader when it was sent. */
@@ -250,35 +443,32 @@ final class Consensus {
             answer.accept(refusal.get());
             return;
         }
-        uncommitted.add(proposal);
-        commitSoon(now.get(), proposal, answer);
+        appended = appended.append(appended.term, Optional.of(proposal));
+        RaftEntry entry = appended;
+        // If the leader fails before the commit, some members have the entry and others lack it.
+        replicate(now.get(), member -> progress.nextBoolean());
+        commitSoon(now.get(), entry, answer);
     }
 
-    private void commitSoon(Term accepted, Proposal proposal, Consumer<Outcome> answer) {
-        accepted.leader()
-                .process
-                .afterNanos(
-                        time.jitter(COMMIT_NANOS) + quorumDelayNanos(accepted.leader()),
-                        () -> {
-                            if (!accepted.equals(term)) {
-                                return;
-                            }
-                            if (!hasMajority(accepted.leader())) {
-                                accepted.leader()
-                                        .process
-                                        .schedule(
-                                                HEARTBEAT_MILLIS,
-                                                () -> commitSoon(accepted, proposal, answer));
-                                return;
-                            }
-                            while (uncommitted.contains(proposal)) {
-                                Proposal first = uncommitted.remove(0);
-                                accepted.takeovers().onChange(commit(first));
-                            }
-                            accepted.takeovers().decided(proposal.id());
-                            spread(accepted.leader());
-                            state().outcomeOf(proposal.id()).ifPresent(answer);
-                        });
+    private void commitSoon(Term accepted, RaftEntry entry, Consumer<Outcome> answer) {
+        long nanos = time.jitter(COMMIT_NANOS) + quorumDelayNanos(accepted.leader());
+        accepted.leader().process.afterNanos(nanos, () -> tryToCommit(accepted, entry, answer));
+    }
+
+    private void tryToCommit(Term accepted, RaftEntry entry, Consumer<Outcome> answer) {
+        if (!accepted.equals(term)) {
+            return;
+        }
+        if (!commitThrough(accepted, entry)) {
+            accepted.leader()
+                    .process
+                    .schedule(HEARTBEAT_MILLIS, () -> commitSoon(accepted, entry, answer));
+            return;
+        }
+        Proposal proposal = entry.proposal.orElseThrow();
+        accepted.takeovers().decided(proposal.id());
+        spread(accepted.leader());
+        state().outcomeOf(proposal.id()).ifPresent(answer);
     }
 
     /** Sends a reply for which the leader must first hear from a majority. */
@@ -299,10 +489,10 @@ final class Consensus {
         }
         int id = leader.process.id;
         return running.values().stream()
-                .filter(member -> votes(member) && network.connects(id, member.process.id))
+                .filter(member -> answers(member, leader))
                 .mapToLong(member -> network.raftDelayNanos(id, member.process.id))
                 .sorted()
-                .skip(voters.in(state()).size() / 2)
+                .skip(voters().size() / 2)
                 .findFirst()
                 .orElse(0);
     }

@@ -113,6 +113,7 @@ final class LossFaults {
         others.forEach(Machine::wipe);
         ClusterMetadata last = cluster.consensus.state();
         String store = last.node(survivor.id).orElseThrow().storeId();
+        survivor.raft.lose();
         cluster.consensus.recover(
                 RecoveryPlan.of(last, survivor.id, store, last.clusterId(), adoptsObjects)
                         .recovered());

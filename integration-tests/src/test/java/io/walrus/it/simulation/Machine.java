@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import io.walrus.metadata.BootHistory;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.raft.MetadataStartException;
 import io.walrus.node.segment.replica.BalanceOptions;
 import io.walrus.node.storage.directory.FolderCheck;
 import io.walrus.node.storage.directory.StoreStamp;
@@ -20,13 +21,24 @@ final class Machine {
     static final Path LOG = Path.of("/data/log");
     static final long CAPACITY_BYTES = 1L << 30;
 
-    /** What {@code metadata/} says about the store. The cluster's state is in {@link Consensus}. */
+    /** What {@code metadata/} says about the store. Its Raft files are in {@link #raft}. */
     record Identity(String storeId, BootHistory boots, Optional<StoreStamp> stamp) {}
 
     /** A copy of both folders. */
-    record Backup(SimulatedDisk disk, Optional<StoreStamp> logStamp, Optional<Identity> identity) {}
+    record Backup(
+            SimulatedDisk disk,
+            Optional<StoreStamp> logStamp,
+            Optional<Identity> identity,
+            SimulatedDisk raft) {
+
+        /** A copy without Raft's files, for {@link #restoreLog}. */
+        Backup(SimulatedDisk disk, Optional<StoreStamp> logStamp, Optional<Identity> identity) {
+            this(disk, logStamp, identity, new SimulatedDisk(0));
+        }
+    }
 
     final int id;
+    final RaftFiles raft;
     private final Cluster cluster;
     private final Timeline time;
     private SimulatedDisk disk;
@@ -46,6 +58,7 @@ final class Machine {
         this.id = id;
         this.cluster = cluster;
         this.time = cluster.time;
+        this.raft = new RaftFiles(id, time);
         this.disk = new SimulatedDisk(time.random().nextLong());
     }
 
@@ -107,8 +120,9 @@ final class Machine {
         Optional.ofNullable(node).ifPresent(Node::resetConnections);
         if (identity.isPresent() && !foldersMatch(identity.get())) {
             time.note("node " + id + " refuses its folders, and joins as a new store");
-            identity = Optional.empty();
+            loseMetadata();
         }
+        RaftReplica replica = openRaftFiles();
         Identity before =
                 identity.orElseGet(
                         () ->
@@ -126,6 +140,7 @@ final class Machine {
                         process,
                         booted.storeId(),
                         booted.boots(),
+                        replica,
                         cluster.consensus,
                         cluster.network);
         disk.keepNamesInOrder();
@@ -138,6 +153,18 @@ final class Machine {
         }
         cluster.consensus.add(member);
         join(node, booted);
+    }
+
+    /** If Raft's files are refused, the operator moves them away, as the error says. */
+    private RaftReplica openRaftFiles() {
+        ProductionLog.onNode(id);
+        try {
+            return raft.open(cluster.consensus.committed());
+        } catch (MetadataStartException refused) {
+            note("refuses Raft's files, and joins as a new store: " + refused.getMessage());
+            loseMetadata();
+            return raft.open(cluster.consensus.committed());
+        }
     }
 
     private boolean foldersMatch(Identity known) {
@@ -155,7 +182,7 @@ final class Machine {
      */
     private void cannotOpen(WalException refused) {
         time.note("node " + id + " cannot open its log: " + refused.getMessage());
-        disk = disk.processCrash();
+        endProcess();
         if (!refused.mayRetry()) {
             wipe();
         }
@@ -234,8 +261,13 @@ final class Machine {
                         run -> {
                             run.process().kill();
                             run.resetConnections();
-                            disk = disk.processCrash();
+                            endProcess();
                         });
+    }
+
+    private void endProcess() {
+        disk = disk.processCrash();
+        raft.endProcess();
     }
 
     /** Stops the node without a handover; returns whether its log was closed in order. */
@@ -245,21 +277,25 @@ final class Machine {
                 one -> {
                     one.process().kill();
                     one.resetConnections();
+                    one.member().raft.close();
                 });
         boolean isClosed = run.filter(Node::closeLog).isPresent();
-        disk = disk.processCrash();
+        endProcess();
         return isClosed;
     }
 
     /** Loses what was not synced. */
     void cutPower() {
         isDark |= running().isPresent();
+        running().ifPresent(run -> cluster.consensus.beforePowerCut(run.member()));
         running().ifPresent(run -> run.process().kill());
-        disk = disk.crash(time.random().nextLong());
+        long seed = time.random().nextLong();
+        disk = disk.crash(seed);
+        raft.cutPower(seed);
     }
 
     Backup backUp() {
-        return new Backup(disk.copy(), logStamp, identity);
+        return new Backup(disk.copy(), logStamp, identity, raft.copy());
     }
 
     Machine copyFor(Cluster other) {
@@ -272,6 +308,7 @@ final class Machine {
     void restore(Backup backup) {
         restoreLog(backup);
         identity = backup.identity();
+        raft.restore(backup.raft());
     }
 
     void restoreLog(Backup backup) {
@@ -293,6 +330,7 @@ final class Machine {
     }
 
     void loseMetadata() {
+        raft.lose();
         identity = Optional.empty();
     }
 

@@ -39,6 +39,7 @@ final class Member implements MetadataService {
 
     final NodeProcess process;
     final LeaseHolder holder;
+    final RaftReplica raft;
     private final BootHistory boots;
     private final Consensus consensus;
     private final Network network;
@@ -67,11 +68,13 @@ final class Member implements MetadataService {
             NodeProcess process,
             String storeId,
             BootHistory boots,
+            RaftReplica raft,
             Consensus consensus,
             Network network) {
         this.process = process;
         this.holder = new LeaseHolder(process.id, storeId, boots.current());
         this.boots = boots;
+        this.raft = raft;
         this.consensus = consensus;
         this.network = network;
         this.leaseDeadlineNanos = process.nanoTime();

@@ -27,6 +27,10 @@ public final class SimulatedVoters {
         return voters;
     }
 
+    public void copyFrom(SimulatedVoters original) {
+        voters.addAll(original.voters);
+    }
+
     /** Makes the next change that a leader with a majority would make. */
     public void review(
             ClusterMetadata state, int leader, IntPredicate isAvailable, long nowMillis) {
