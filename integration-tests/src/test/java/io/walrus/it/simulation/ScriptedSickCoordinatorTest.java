@@ -110,7 +110,10 @@ final class ScriptedSickCoordinatorTest {
                     for (int attempt = 0; attempt < 5; attempt++) {
                         script.clients.await(holder.heartbeat());
                     }
-                    script.clients.await(holder.poll());
+                    // The first poll may only bring back the record that the member held.
+                    for (int polls = 0; polls < 3 && !shares.delivered.contains("load"); polls++) {
+                        script.clients.await(holder.poll());
+                    }
                     assertThat(holder.isMember()).isTrue();
                     assertThat(shares.delivered).contains("load");
                     holder.leave();
