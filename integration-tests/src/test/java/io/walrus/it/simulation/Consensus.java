@@ -120,6 +120,8 @@ final class Consensus {
     void continueFrom(Consensus original, ClusterMetadata found) {
         committed = original.committed;
         appended = original.appended;
+        // An earlier state has already lost entries, and the script may put back older disks too.
+        mayLoseEntries = found.version() < original.state().version();
         voters.copyFrom(original.voters);
         continueFrom(found);
     }
@@ -270,7 +272,7 @@ final class Consensus {
                         .map(voter -> voter.raft)
                         .toList();
         long number = 1 + asked.stream().mapToLong(RaftReplica::term).max().orElseThrow();
-        if (number <= appended.term && !state().nodes().isEmpty()) {
+        if (number <= appended.term && !mayLoseEntries && !state().nodes().isEmpty()) {
             time.fail("the voters have forgotten term %d".formatted(appended.term));
         }
         for (RaftReplica voter : asked) {
