@@ -19,12 +19,12 @@ class CopiedCursorTest extends RulesTest {
     @Override
     Stream<MissingRule> broken() {
         return Stream.of(
-                new MissingRule("CursorOnQuorumFirst", "DeliveredOnce", 1),
-                new MissingRule("FencedTakesNoCursor", "DeliveredOnce", 1),
-                new MissingRule("FurthestPlaceCounts", "DeliveredOnce", 1),
-                new MissingRule("PlaceCountsInItsTerm", "NothingIsSkipped", 1),
-                new MissingRule("LaterTermReplacesPlace", "DeliveredOnce", 1),
-                new MissingRule("CursorWaitsForCounts", "DeliveredOnce", 1),
-                new MissingRule("UnsurePlaceIsNoWitness", "DeliveredOnce", 1));
+                new MissingRule("CursorOnQuorumFirst", "DeliveredOnce", "MaxForgetful", 0),
+                new MissingRule("FencedTakesNoCursor", "DeliveredOnce", "MaxForgetful", 0),
+                new MissingRule("FurthestPlaceCounts", "DeliveredOnce", "MaxForgetful", 0),
+                new MissingRule("PlaceCountsInItsTerm", "NothingIsSkipped", "MaxForgetful", 0),
+                new MissingRule("LaterTermReplacesPlace", "DeliveredOnce", "MaxForgetful", 0),
+                new MissingRule("CursorWaitsForCounts", "DeliveredOnce", "MaxForgetful", 0),
+                new MissingRule("UnsurePlaceIsNoWitness", "DeliveredOnce", "MaxForgetful", 1));
     }
 }

@@ -19,17 +19,17 @@ class CopiesTest extends RulesTest {
     @Override
     Stream<MissingRule> broken() {
         return Stream.of(
-                new MissingRule("AckNeedsQuorum", "AckedIsNeverLost", 1),
-                new MissingRule("FenceEnough", "AckedIsNeverLost", 1),
-                new MissingRule("FencedRefusesAppends", "AckedIsNeverLost", 1),
-                new MissingRule("AnswerAfterForce", "AckedIsNeverLost", 1),
-                new MissingRule("PromiseIsDurable", "AckedIsNeverLost", 1),
-                new MissingRule("CountIsLongest", "AckedIsNeverLost", 1),
-                new MissingRule("CopyBeforeCommit", "SealedIsFrozen", 1),
-                new MissingRule("LostStoreDoesNotAnswer", "AckedIsNeverLost", 1),
-                new MissingRule("AckNeedsLeader", "AckedIsNeverLost", 1),
-                new MissingRule("UnsureIsNoWitness", "AckedIsNeverLost", 1),
-                new MissingRule("UnsureLengthCounts", "IntactCopyIsKept", 1),
-                new MissingRule("DoubtIsDurable", "AckedIsNeverLost", 1));
+                new MissingRule("AckNeedsQuorum", "AckedIsNeverLost", "MaxForgetful", 0),
+                new MissingRule("FenceEnough", "AckedIsNeverLost", "MaxForgetful", 0),
+                new MissingRule("FencedRefusesAppends", "AckedIsNeverLost", "MaxForgetful", 0),
+                new MissingRule("AnswerAfterForce", "AckedIsNeverLost", "MaxForgetful", 0),
+                new MissingRule("PromiseIsDurable", "AckedIsNeverLost", "MaxForgetful", 0),
+                new MissingRule("CountIsLongest", "AckedIsNeverLost", "MaxForgetful", 0),
+                new MissingRule("CopyBeforeCommit", "SealedIsFrozen", "MaxForgetful", 0),
+                new MissingRule("LostStoreDoesNotAnswer", "AckedIsNeverLost", "MaxForgetful", 0),
+                new MissingRule("AckNeedsLeader", "AckedIsNeverLost", "MaxForgetful", 1),
+                new MissingRule("UnsureIsNoWitness", "AckedIsNeverLost", "MaxForgetful", 1),
+                new MissingRule("UnsureLengthCounts", "IntactCopyIsKept", "MaxForgetful", 1),
+                new MissingRule("DoubtIsDurable", "AckedIsNeverLost", "MaxForgetful", 1));
     }
 }

@@ -25,9 +25,9 @@ class RecoveryTest extends RulesTest {
     @Override
     Stream<MissingRule> broken() {
         return Stream.of(
-                new MissingRule("NothingIsCut", "SealedIsFrozen", 1),
-                new MissingRule("SealedCountStays", "CountCanBeHeld", 1),
-                new MissingRule("SealedIsAskedFirst", "AckedIsNeverLost", 1),
-                new MissingRule("SealEndsDoubt", "CountCanBeHeld", 1));
+                new MissingRule("NothingIsCut", "SealedIsFrozen", "MaxForgetful", 0),
+                new MissingRule("SealedCountStays", "CountCanBeHeld", "MaxForgetful", 0),
+                new MissingRule("SealedIsAskedFirst", "AckedIsNeverLost", "MaxForgetful", 0),
+                new MissingRule("SealEndsDoubt", "CountCanBeHeld", "MaxForgetful", 1));
     }
 }
