@@ -70,7 +70,10 @@ final class DamagedEndTest {
         log.disk.put(file, rotten);
         log.open();
         assertThat(log.wal.endOffset(TOPIC)).isEqualTo(10);
-        assertThat(log.wal.recovery().damages()).hasSize(1);
+        // The second is the garbage after the last entry, which is removed.
+        assertThat(log.wal.recovery().damages())
+                .extracting(RecoveryReport.Damage::topic)
+                .containsExactly(TOPIC, "");
         assertThat(LogOnDisk.refused(() -> log.wal.readAt(TOPIC, 3, 100)).kind())
                 .isEqualTo(Kind.DAMAGED);
         log.wal.close();

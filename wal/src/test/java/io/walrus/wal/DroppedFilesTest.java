@@ -83,7 +83,7 @@ final class DroppedFilesTest {
         assertThat(log.refusalOf("large ".repeat(2_200)).kind()).isEqualTo(Kind.FULL);
         log.disk.heal();
         log.append("large ".repeat(2_200));
-        SimulatedDisk next = log.disk.processCrash();
+        SimulatedDisk next = log.disk.crashKeeping(true);
         log.closeCrashed();
         Path file = file(next, "00000001.log");
         byte[] bytes = next.files().get(file);

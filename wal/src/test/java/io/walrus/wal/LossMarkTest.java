@@ -12,9 +12,12 @@ import io.walrus.wal.health.LossMark.Loss;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Which ends of a run set the {@link LossMark}, and how long it stays. */
@@ -173,6 +176,36 @@ class LossMarkTest {
         disk.flipBit(FORMAT, (long) (RunRecord.POSITION + RunRecord.BYTES) * Byte.SIZE - 1);
 
         assertThat(log.openOn(disk).cause()).contains(Cause.DAMAGE);
+    }
+
+    @Test
+    void powerCutMayTakeTheNameOfAFileAndKeepTheNextOne() {
+        SteppedLog log = unsynced().append("x".repeat(60_000)).append("y".repeat(60_000));
+        Path second = LogLayout.streamIn(LogOnDisk.DIR, 1).resolve(LogLayout.streamFile(2));
+        SimulatedDisk killed = log.disk.processCrash();
+        killed.removeTree(second);
+        SimulatedDisk cut = killed.copy();
+
+        SteppedLog reopened = log.openOn(cut);
+
+        assertThat(reopened.wal.recovery().damages()).isEmpty();
+        assertThat(reopened.wal.append(SteppedLog.TOPIC, new byte[1])).isEqualTo(1);
+        assertThat(log.openOn(killed).wal.recovery().damages()).isNotEmpty();
+    }
+
+    @Test
+    void recordOfThisReleaseStaysReadable() throws IOException {
+        try (var golden =
+                Objects.requireNonNull(
+                        getClass().getResourceAsStream("/formats/run-record.walrus"))) {
+            ByteBuffer file = ByteBuffer.wrap(golden.readAllBytes()).order(ByteOrder.LITTLE_ENDIAN);
+            var record =
+                    new RunRecord(
+                            RunRecord.Run.CACHED, 3, 0x1122_3344_5566_7788L, 1_767_323_045_000L);
+
+            assertThat(RunRecord.in(file)).contains(record);
+            assertThat(record.bytes()).isEqualTo(file.position(RunRecord.POSITION));
+        }
     }
 
     @Test

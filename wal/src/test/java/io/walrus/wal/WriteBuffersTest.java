@@ -174,7 +174,9 @@ final class WriteBuffersTest {
         log.disk.flipBit(tail, 8L * at);
         assertThat(refused(log.wal::sync).kind()).isEqualTo(Kind.FAILED);
         log.killAndOpen();
-        assertThat(log.wal.recovery().damages()).isEmpty();
+        assertThat(log.wal.recovery().damages())
+                .extracting(RecoveryReport.Damage::file)
+                .contains(tail);
         assertThat(log.read(TOPIC)).hasSize(1_000);
         log.wal.close();
     }

@@ -3,7 +3,9 @@ package io.walrus.it.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.wal.RecoveryReport;
+import io.walrus.wal.SimulatedWal;
 import io.walrus.wal.Wal;
+import io.walrus.wal.health.LossMark;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
@@ -38,6 +40,7 @@ final class PowerCutTest {
                 cutWhileWriting(disk, policy, backend, told, random);
                 try (Wal wal = openUnmapped(disk, policy)) {
                     LogCheck.requireEverythingAcked(wal, told);
+                    assertThat(SimulatedWal.lossMark(wal).loss()).isEmpty();
                 }
             }
         }
@@ -57,6 +60,9 @@ final class PowerCutTest {
                 cutWhileWriting(disk, policy, backend, told, random);
                 try (Wal wal = openUnmapped(disk, policy)) {
                     requireRightOrReported(wal);
+                    // The machine has not restarted, so only the new mount shows the loss.
+                    assertThat(SimulatedWal.lossMark(wal).loss().map(LossMark.Loss::cause))
+                            .contains(LossMark.Cause.UNSYNCED);
                 }
             }
             assertThat(told.acks()).isPositive();

@@ -10,6 +10,7 @@ import io.walrus.wal.format.CatalogFormat;
 import io.walrus.wal.format.CatalogRecord;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.health.DiskErrors;
+import io.walrus.wal.health.Finding;
 import io.walrus.wal.health.UnsyncedBytes;
 import java.io.Closeable;
 import java.io.IOException;
@@ -52,6 +53,7 @@ public final class Catalog implements Closeable {
 
     private final CatalogState state;
     private final Optional<RecoveryReport.Cut> cut;
+    private final Found found;
     private final int healed;
     private final Object forcing = new Object();
 
@@ -70,7 +72,16 @@ public final class Catalog implements Closeable {
     /** Raised after a failed compaction, so that not every change repeats it. */
     private long compactAbove = COMPACT_RECORDS_MIN;
 
-    private Catalog(CatalogFile file, CatalogScan scan, long sequence) {
+    /**
+     * What the opening has found in the file.
+     *
+     * @param idBound every stream that it knew of has a lower id
+     * @param damagedAt the position from which records were damaged or missing, or -1
+     */
+    public record Found(long idBound, long damagedAt) {}
+
+    private Catalog(CatalogFile file, CatalogScan scan, long sequence, boolean isDamaged) {
+        this.found = new Found(scan.idBound(), isDamaged ? scan.lostFrom() : -1);
         this.file = file;
         this.state = scan.state();
         this.healed = scan.damagedCopies().size();
@@ -88,7 +99,7 @@ public final class Catalog implements Closeable {
      * Opens the catalogue of a directory, or makes an empty one if the directory has no streams;
      * what it then holds is durable. Never starts empty because the file is missing or damaged.
      */
-    public static Catalog open(Disk disk, Path dir, long nowMillis) {
+    public static Catalog open(Disk disk, Path dir, long nowMillis, Finding.Judge judge) {
         Path path = dir.resolve(LogLayout.CATALOG);
         try {
             long idsSeen = idBound(disk, dir);
@@ -96,7 +107,7 @@ public final class Catalog implements Closeable {
                 refuseIfUsed(disk, dir, idsSeen);
                 CatalogFile.replace(disk, dir, new CatalogState(1), nowMillis).close();
             }
-            return open(disk, dir, idsSeen, nowMillis, true);
+            return open(disk, dir, idsSeen, nowMillis, true, judge);
         } catch (IOException refused) {
             throw DiskErrors.of("open the catalog", path, refused);
         }
@@ -105,7 +116,7 @@ public final class Catalog implements Closeable {
     /** Writes what a scan found as the catalogue of a directory, also if records are lost. */
     public static Catalog rewrite(Disk disk, Path dir, CatalogScan scan) throws IOException {
         CatalogFile file = CatalogFile.replace(disk, dir, scan.state(), 0);
-        return new Catalog(file, scan, scan.state().records().size());
+        return new Catalog(file, scan, scan.state().records().size(), false);
     }
 
     /**
@@ -145,24 +156,34 @@ public final class Catalog implements Closeable {
      * @param mayRewrite false after a rewrite has been put off for lack of space
      */
     private static Catalog open(
-            Disk disk, Path dir, long idsSeen, long nowMillis, boolean mayRewrite)
+            Disk disk,
+            Path dir,
+            long idsSeen,
+            long nowMillis,
+            boolean mayRewrite,
+            Finding.Judge judge)
             throws IOException {
         CatalogFile file = CatalogFile.open(disk, dir);
         try {
             CatalogScan scan = CatalogScan.of(file.readAll());
             scan.requireWhole(file.path());
+            boolean isDamaged = scan.finding().isPresent() && judge.found(scan.finding().get());
+            // A stream is in the catalog before it gets a directory.
+            isDamaged |= idsSeen > scan.idBound() && judge.found(Finding.LOST_WRITES);
             scan.state().skipIdsBelow(idsSeen);
             List<CatalogRecord> live = scan.state().records();
             boolean mostlyDead =
                     scan.records() > COMPACT_RECORDS_MIN && live.size() < scan.records() / 2;
             boolean must = scan.gap();
-            if (must || (mayRewrite && (mostlyDead || !scan.damagedCopies().isEmpty()))) {
+            if (must
+                    || (mayRewrite
+                            && (mostlyDead || isDamaged || !scan.damagedCopies().isEmpty()))) {
                 // Windows cannot replace a file that is open.
                 file.close();
                 Optional<CatalogFile> fresh = rewrite(disk, dir, scan, must, nowMillis);
                 return fresh.isPresent()
-                        ? new Catalog(fresh.get(), scan, live.size())
-                        : open(disk, dir, idsSeen, nowMillis, false);
+                        ? new Catalog(fresh.get(), scan, live.size(), isDamaged)
+                        : open(disk, dir, idsSeen, nowMillis, false, judge);
             }
             if (scan.cutAt() >= 0) {
                 file.endAt(scan.end());
@@ -170,7 +191,7 @@ public final class Catalog implements Closeable {
             file.endsAt(scan.end());
             new UnsyncedBytes(disk, dir).rewrite(file.path(), 0, scan.end());
             file.force();
-            return new Catalog(file, scan, scan.sequence());
+            return new Catalog(file, scan, scan.sequence(), isDamaged);
         } catch (IOException | RuntimeException | Error failed) {
             file.close();
             throw failed;
@@ -196,9 +217,13 @@ public final class Catalog implements Closeable {
         return state.streams();
     }
 
-    /** What a power cut took of changes that were never forced, found at opening. */
+    /** The bytes that the opening has removed. */
     public Optional<RecoveryReport.Cut> cut() {
         return cut;
+    }
+
+    public Found found() {
+        return found;
     }
 
     /** Records of which one copy was damaged, found at opening and mended from the other. */

@@ -20,7 +20,9 @@ import java.util.List;
  */
 final class CatalogFile implements Closeable {
 
-    private static final int FIRST_BYTES = 16 << 10;
+    /** A new file is synced at this size, so no crash leaves a shorter one. */
+    static final int FIRST_BYTES = 16 << 10;
+
     private static final int GROWTH_BYTES_MAX = 256 << 10;
     private static final int FILE_BYTES_MAX = 1 << 30;
 
@@ -133,7 +135,7 @@ final class CatalogFile implements Closeable {
         return bytes.flip();
     }
 
-    /** Makes everything from a position on zero: whatever stood there was never durable. */
+    /** Makes everything from a position on zero. */
     void endAt(long position) throws IOException {
         end = position;
         ByteBuffer zeros = ByteBuffer.allocate((int) Math.max(0, filledBytes - position));

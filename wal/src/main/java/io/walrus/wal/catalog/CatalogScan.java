@@ -2,8 +2,10 @@ package io.walrus.wal.catalog;
 
 import io.walrus.wal.WalException;
 import io.walrus.wal.WalException.Kind;
+import io.walrus.wal.disk.Disk;
 import io.walrus.wal.format.CatalogFormat;
 import io.walrus.wal.format.CatalogRecord;
+import io.walrus.wal.health.Finding;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,6 +27,8 @@ import java.util.Optional;
  * @param cutBytes how many bytes of that there were
  * @param gap whether records follow what was lost: the file must be written anew, because what is
  *     appended now would make the gap look like damage
+ * @param finding what explains the missing records; empty if none are known to be missing
+ * @param idBound every stream that the file knows of has a lower id
  */
 public record CatalogScan(
         CatalogState state,
@@ -35,7 +39,9 @@ public record CatalogScan(
         List<Lost> lost,
         long cutAt,
         long cutBytes,
-        boolean gap) {
+        boolean gap,
+        Optional<Finding> finding,
+        long idBound) {
 
     /**
      * One of the two copies of a record.
@@ -53,6 +59,11 @@ public record CatalogScan(
 
     public static CatalogScan of(ByteBuffer bytes) {
         return new Reading(bytes).run();
+    }
+
+    /** Returns the position from which records may be missing. */
+    public long lostFrom() {
+        return cutAt < 0 ? end : cutAt;
     }
 
     /** The streams by name. */
@@ -84,6 +95,9 @@ public record CatalogScan(
 
     /** One pass; a class because a pass has six numbers to carry along. */
     private static final class Reading {
+        /** No header or record has this many zeros in a row. */
+        private static final int ZEROS_IN_RECORD_MAX = 48;
+
         private final ByteBuffer bytes;
         private final CatalogState state;
         private int at = CatalogFormat.HEADER_BYTES;
@@ -117,7 +131,31 @@ public record CatalogScan(
                 cut(at, tail);
             }
             return new CatalogScan(
-                    state, end, records, sequence, damagedCopies, lost, cutAt, cutBytes, gap);
+                    state,
+                    end,
+                    records,
+                    sequence,
+                    damagedCopies,
+                    lost,
+                    cutAt,
+                    cutBytes,
+                    gap,
+                    finding(),
+                    state.nextStreamId());
+        }
+
+        private Optional<Finding> finding() {
+            int used = usedUpTo();
+            boolean reachesEnd = bytes.limit() - used < ZEROS_IN_RECORD_MAX;
+            if ((reachesEnd && bytes.limit() < CatalogFile.FIRST_BYTES)
+                    || (cutAt >= 0
+                            && !CatalogFormat.mayBeTornAt(
+                                    bytes, (int) cutAt, used, Disk.SECTOR_BYTES))) {
+                return Optional.of(Finding.DAMAGE);
+            }
+            return cutAt < 0
+                    ? Optional.empty()
+                    : Optional.of(gap ? Finding.LOST_WRITES : Finding.TORN_WRITE);
         }
 
         private boolean takeWhole() {

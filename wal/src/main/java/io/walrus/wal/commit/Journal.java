@@ -7,6 +7,7 @@ import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.disk.FullDisk;
 import io.walrus.wal.file.FileFactory;
 import io.walrus.wal.format.JournalHeader;
+import io.walrus.wal.format.LogLayout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -31,8 +32,7 @@ import java.util.function.IntSupplier;
  */
 public final class Journal {
 
-    private static final int FIRST_BYTES = 1 << 20;
-    private static final int LARGEST_BYTES = 64 << 20;
+    private static final int FIRST_BYTES = JournalHeader.FILE_BYTES_MIN;
     private static final int GROWTH = 4;
 
     private static final int FILLED_AT_ONCE_BYTES = 1 << 20;
@@ -79,11 +79,6 @@ public final class Journal {
 
     private record JournalFile(Path path, DiskFile file, int sizeBytes, JournalHeader header) {}
 
-    /** The name of the file that was first used with a sequence. */
-    static String name(long sequence) {
-        return "%016x.jnl".formatted(sequence);
-    }
-
     /**
      * Starts with a new file, whose sequence number follows all earlier ones.
      *
@@ -96,7 +91,7 @@ public final class Journal {
         this.dir = dir;
         this.salts = salts;
         this.writer = new JournalWriter(disk);
-        this.largestBytes = (int) Math.max(FIRST_BYTES, Math.min(LARGEST_BYTES, fileBytes));
+        this.largestBytes = JournalHeader.largestFileBytes(fileBytes);
         this.lastSequence = lastSequence;
         this.active = create(FIRST_BYTES);
         this.position = JournalHeader.BYTES;
@@ -113,7 +108,7 @@ public final class Journal {
             file.write(0, header.copy());
             file.write(JournalHeader.SECOND_AT, header.copy());
             file.force();
-            Path path = dir.resolve(name(header.sequence()));
+            Path path = dir.resolve(LogLayout.journalFile(header.sequence()));
             disk.rename(temporary, path);
             disk.syncDirectory(dir);
             return new JournalFile(path, file, sizeBytes, header);

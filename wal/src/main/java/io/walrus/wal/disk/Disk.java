@@ -19,6 +19,9 @@ import java.util.OptionalLong;
  * are only mapped where {@link #mappings} allows it.
  */
 public interface Disk extends Closeable {
+    /** The unit that a power cut leaves either written or as it was. */
+    int SECTOR_BYTES = 512;
+
     /** The unit of direct I/O. */
     int BLOCK_BYTES = 4 << 10;
 

@@ -223,7 +223,7 @@ public final class Engine {
         try {
             Path dir = options.directory();
             LossMark loss = LossMark.open(disk, dir, options.clock());
-            catalog = Catalog.open(disk, dir, options.clock().millis());
+            catalog = Catalog.open(disk, dir, options.clock().millis(), loss);
             cursors = CursorStore.open(disk, dir, catalog.cursorSlotsInUse());
             recovery = new LogRecovery(options, disk, loss, catalog, cursors);
             engine = new Engine(options, disk, runtime, lock, loss, catalog, cursors, recovery);

@@ -2,7 +2,9 @@ package io.walrus.wal.engine;
 
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
+import io.walrus.wal.health.Finding;
 import io.walrus.wal.stream.Stream;
+import java.io.IOException;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -127,7 +129,7 @@ public final class StreamCursors {
      *
      * @return whether any went back, which must be durable before an entry comes there
      */
-    boolean clampAll() {
+    boolean clampAll() throws IOException {
         boolean any = false;
         for (Stream stream : engine.streams().values()) {
             for (int slot : engine.catalog().cursorSlots(stream.id()).values()) {
@@ -155,9 +157,11 @@ public final class StreamCursors {
         return used;
     }
 
-    private boolean clamp(Stream stream, int slot) {
+    private boolean clamp(Stream stream, int slot) throws IOException {
         try {
             if (engine.cursors().get(slot, stream.id()) > stream.visibleEnd()) {
+                // A cursor passes only acknowledged entries.
+                engine.lossMark().found(Finding.DAMAGE);
                 engine.cursors().set(slot, stream.id(), stream.visibleEnd());
                 return true;
             }

@@ -58,7 +58,8 @@ final class TailFile {
         int length = TailHeader.BYTES + FrameFormat.padded(frames.limit()) - from;
         ByteBuffer part = bytes.slice(from, length).order(bytes.order());
         long offset = FrameFormat.firstOffset(part, TailHeader.BYTES);
-        return offset >= firstOffset && new TailHeader(owner, 0, offset).end(part) == length;
+        return offset >= firstOffset
+                && new TailHeader(owner, 0, offset).end(part).position() == length;
     }
 
     /** Clears the buffer; its frames are in the stream file. */

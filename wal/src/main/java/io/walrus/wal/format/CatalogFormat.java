@@ -151,6 +151,32 @@ public final class CatalogFormat {
                         new String(name, StandardCharsets.UTF_8)));
     }
 
+    /**
+     * Whether an interrupted write explains that neither copy of the record at a position is
+     * intact. It must then have ended within the first copy, or have left out a sector of it.
+     *
+     * @param used the position after the file's last byte that is not zero
+     */
+    public static boolean mayBeTornAt(ByteBuffer file, int at, int used, int sectorBytes) {
+        if (used - at < Long.BYTES || file.getLong(at) == 0) {
+            return true;
+        }
+        int length = file.getInt(at + 4);
+        if (file.getInt(at) != RECORD_MAGIC || length < NAME || length > NAME + NAME_BYTES_MAX) {
+            return false;
+        }
+        int end = at + length;
+        for (int from = (at / sectorBytes + 1) * sectorBytes;
+                from < Math.min(end, used);
+                from += sectorBytes) {
+            int bytes = Math.min(sectorBytes, file.limit() - from);
+            if (Zeros.from(file.duplicate(), from, bytes) == bytes) {
+                return true;
+            }
+        }
+        return used <= end;
+    }
+
     /** Bytes that one copy of a record takes. */
     public static int copyBytes(CatalogRecord record) {
         return padded(NAME + record.name().getBytes(StandardCharsets.UTF_8).length);

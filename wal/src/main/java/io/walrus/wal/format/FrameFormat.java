@@ -122,6 +122,18 @@ public final class FrameFormat {
         return HEADER_BYTES <= frameBytes && frameBytes <= room ? frameBytes : -1;
     }
 
+    /** Returns what is known about the next frame of a file. */
+    public static ExpectedHeader expected(FileHeader file, long firstOffset) {
+        return expectedIn(file).withLong(16, firstOffset);
+    }
+
+    static ExpectedHeader expectedIn(FileHeader file) {
+        return new ExpectedHeader(HEADER_BYTES, true)
+                .withInt(0, MAGIC)
+                .withInt(8, (int) file.streamId())
+                .withInt(40, file.salt());
+    }
+
     /** Header and body match the checksum. */
     public static boolean isWhole(ByteBuffer from, ByteBuffer view, CRC32C crc, int at) {
         return from.getInt(at + CRC_AT) == crc(view, crc, at, frameBytes(from, at));

@@ -26,9 +26,24 @@ public record JournalHeader(long sequence, int salt) {
     /** Where records start. */
     public static final int BYTES = 1024;
 
+    /** The size of the first file. */
+    public static final int FILE_BYTES_MIN = 1 << 20;
+
+    private static final int FILE_BYTES_MAX = 64 << 20;
     private static final long MAGIC = 0x314a5355524c4157L; // "WALRUSJ1"
     private static final int COPY_BYTES = 64;
     private static final int CRC_AT = 24;
+
+    /** Returns the size to which the journal files of a log grow, in powers of two. */
+    public static int largestFileBytes(long streamFileBytes) {
+        return (int) Math.max(FILE_BYTES_MIN, Math.min(FILE_BYTES_MAX, streamFileBytes));
+    }
+
+    /** Whether a log with this setting creates journal files of a size. */
+    public static boolean isFileSize(int bytes, long streamFileBytes) {
+        return bytes == largestFileBytes(streamFileBytes)
+                || (bytes >= FILE_BYTES_MIN && Integer.bitCount(bytes) == 1);
+    }
 
     /** One copy of it. */
     public ByteBuffer copy() {

@@ -102,6 +102,18 @@ public record JournalRecord(
         to.putInt(at + CRC_AT, (int) crc.getValue());
     }
 
+    /** Returns what is known about every head in a journal file. */
+    public static ExpectedHeader expected(int journalSalt) {
+        return new ExpectedHeader(HEADER_BYTES, false).withInt(0, MAGIC).withInt(8, journalSalt);
+    }
+
+    /** Returns what this head says about its frame. */
+    public ExpectedHeader expectedFrame() {
+        return FrameFormat.expectedIn(file)
+                .withInt(ExpectedHeader.LENGTH_AT, frameBytes)
+                .withInt(FrameFormat.CRC_AT, frameCrc);
+    }
+
     /**
      * The next place, at a multiple of 8 from one on, where a head of that salt may start; -1 if
      * there is none. Looks at two words of each place and nothing else: a journal that is used

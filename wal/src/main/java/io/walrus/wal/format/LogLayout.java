@@ -31,6 +31,11 @@ public final class LogLayout {
         return HexFormat.of().toHexDigits(streamId);
     }
 
+    /** A journal file keeps the name of the sequence with which it was first used. */
+    public static String journalFile(long sequence) {
+        return HexFormat.of().toHexDigits(sequence) + ".jnl";
+    }
+
     /** Whether a file in the journal's directory holds records. */
     public static boolean isJournalFile(String name) {
         return name.endsWith(".jnl");

@@ -36,13 +36,15 @@ public record RunRecord(Run run, int cause, long pageCacheId, long lossId) {
 
     /** By their numbers on disk. */
     private static final List<Run> RUNS =
-            List.of(Run.UNRECORDED, Run.SYNCED, Run.CACHED, Run.CLOSED);
+            List.of(Run.UNRECORDED, Run.SYNCED, Run.CACHED, Run.CLOSED, Run.JOURNALED);
 
     /** The state of the latest run. */
     public enum Run {
         UNRECORDED,
-        /** Every acknowledged write is durable. */
+        /** Every acknowledged write is durable without the journal. */
         SYNCED,
+        /** Every acknowledged write is durable, but some may be only in the journal. */
+        JOURNALED,
         /** Acknowledged writes may be only in the page cache. */
         CACHED,
         /** The log was closed, which made everything durable. */

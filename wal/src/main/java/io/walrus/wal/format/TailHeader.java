@@ -2,6 +2,7 @@ package io.walrus.wal.format;
 
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The head of a tail file, 128 bytes, little-endian: where the frames behind it belong.
@@ -84,8 +85,43 @@ public record TailHeader(FileHeader file, int position, long firstOffset) {
                 : new TailHeader(file, from.getInt(POSITION_AT), from.getLong(OFFSET_AT));
     }
 
-    /** Where the last frame ends, padding included; {@link #BYTES} if there is none. */
-    public int end(ByteBuffer from) {
+    /**
+     * Like {@link #read}, but corrects one flipped bit. At this length, the checksum cannot mistake
+     * up to four for another one.
+     */
+    public static @Nullable TailHeader readCorrecting(ByteBuffer from) {
+        TailHeader header = read(from);
+        if (header != null || isCleared(from)) {
+            return header;
+        }
+        ByteBuffer copy = LittleEndian.allocate(BYTES);
+        for (int bit = 0; header == null && bit < (CRC_AT + Integer.BYTES) * Byte.SIZE; bit++) {
+            int at = bit / Byte.SIZE;
+            copy.put(0, from, 0, BYTES).put(at, (byte) (from.get(at) ^ (1 << (bit % Byte.SIZE))));
+            header = read(copy);
+        }
+        return header;
+    }
+
+    /** Whether a killed process explains that a tail file has no valid head. */
+    public static boolean mayBeTorn(ByteBuffer from) {
+        return isCleared(from)
+                || (from.getLong(0) == MAGIC && FileHeader.read(from, FILE_AT) != null);
+    }
+
+    private static boolean isCleared(ByteBuffer from) {
+        return from.limit() < BYTES || from.getLong(0) == 0;
+    }
+
+    /**
+     * The end of the frames.
+     *
+     * @param position after the last one and its padding; {@link #BYTES} if there is none
+     * @param offset after the last entry
+     */
+    public record End(int position, long offset) {}
+
+    public End end(ByteBuffer from) {
         var crc = new CRC32C();
         ByteBuffer view = from.duplicate();
         int at = BYTES;
@@ -96,7 +132,20 @@ public record TailHeader(FileHeader file, int position, long firstOffset) {
             next += FrameFormat.count(from, at);
             at += FrameFormat.padded(FrameFormat.frameBytes(from, at));
         }
-        return at;
+        return new End(at, next);
+    }
+
+    /** Whether an intact frame with later entries follows. Those of an earlier use are older. */
+    public boolean hasFrameAfter(ByteBuffer from, End end) {
+        var crc = new CRC32C();
+        for (int at = end.position(); at < from.limit(); at += FrameFormat.ALIGNMENT) {
+            if (isFrame(from, at)
+                    && FrameFormat.firstOffset(from, at) > end.offset()
+                    && FrameFormat.isWhole(from, from.duplicate(), crc, at)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean isFrame(ByteBuffer from, int at) {

@@ -23,7 +23,7 @@ import java.util.Optional;
  *
  * <p>Thread-safe. The monitor guards the record, and is held while the format file is written.
  */
-public final class LossMark {
+public final class LossMark implements Finding.Judge {
 
     /** An observer that gets the mark of its log. */
     public interface Observer extends WalObserver {
@@ -64,6 +64,10 @@ public final class LossMark {
     private final Disk disk;
     private final Path dir;
     private final Clock clock;
+
+    /** Whether the page cache is known to have kept every write of the previous run. */
+    private final boolean isCacheIntact;
+
     private volatile RunRecord record;
     private boolean isSetByThisOpening;
     private boolean isRunning;
@@ -74,6 +78,7 @@ public final class LossMark {
         this.dir = dir;
         this.clock = clock;
         this.record = record;
+        this.isCacheIntact = hasSameCache() && !FailureMark.isIn(disk, dir);
     }
 
     /** Returns the latest loss, unless it was cleared. Does not block. */
@@ -122,16 +127,17 @@ public final class LossMark {
     }
 
     private void judgePreviousRun() throws IOException {
-        if (record.run() == Run.CACHED) {
-            if (record.pageCacheId() == 0 || record.pageCacheId() != pageCacheId()) {
-                set(Cause.UNSYNCED);
-            } else if (FailureMark.isIn(disk, dir)) {
-                set(Cause.FAILED_SYNC);
-            }
-        } else if (record.run() != Run.SYNCED && hasJournal()) {
-            // Only each() leaves a journal, and recovery is about to delete it.
-            store(record.with(Run.SYNCED, 0));
+        Run run = record.run();
+        if (run == Run.CACHED && !isCacheIntact) {
+            set(hasSameCache() ? Cause.FAILED_SYNC : Cause.UNSYNCED);
+        } else if ((run == Run.UNRECORDED || run == Run.CLOSED) && hasJournal()) {
+            // Only each() leaves a journal, whichever release ran.
+            store(record.with(Run.JOURNALED, 0));
         }
+    }
+
+    private boolean hasSameCache() {
+        return record.pageCacheId() != 0 && record.pageCacheId() == pageCacheId();
     }
 
     private boolean hasJournal() throws IOException {
@@ -145,7 +151,7 @@ public final class LossMark {
     }
 
     /** Durably sets the mark. All that one opening finds is one loss. */
-    public synchronized void set(Cause cause) throws IOException {
+    private synchronized void set(Cause cause) throws IOException {
         if (!isSetByThisOpening) {
             // The clock keeps the ids apart if the record itself was lost.
             long id = Math.max(record.lossId() + 1, clock.millis());
@@ -165,23 +171,55 @@ public final class LossMark {
     }
 
     /**
-     * Recovery is about to remove a torn write. A closed log has none, unless an earlier release
-     * has run since.
+     * Sets the mark unless the previous run's end explains a finding. A closed log has none, but an
+     * earlier release may have run since.
      */
-    public void beforeCuttingTornWrite() throws IOException {
-        if (record.run() == Run.UNRECORDED || record.run() == Run.CLOSED) {
-            set(Cause.UNSYNCED);
+    @Override
+    public boolean found(Finding finding) throws IOException {
+        boolean isDamage =
+                switch (finding) {
+                    case TORN_WRITE -> false;
+                    case LOST_WRITES -> isCacheIntact && record.run() == Run.CACHED;
+                    case SHORTENED_FILE -> isCacheIntact;
+                    case DAMAGE -> true;
+                };
+        if (isDamage || record.run() == Run.CLOSED) {
+            set(Cause.DAMAGE);
+        }
+        foundUnclosedWrites();
+        return isDamage;
+    }
+
+    /** Whether every write of the previous run is known to have survived. */
+    public boolean isCacheIntact() {
+        return isCacheIntact;
+    }
+
+    /** Whether a power cut may have taken unsynced writes of the previous run. */
+    public boolean mayHaveLostPower() {
+        return !isCacheIntact && record.run() != Run.CLOSED;
+    }
+
+    /** Whether the previous run has left a journal, and no opening has replayed it. */
+    public boolean expectsJournal() {
+        return record.run() == Run.JOURNALED;
+    }
+
+    /** Records that the journal is no longer needed, before its files are deleted. */
+    public synchronized void journalReplayed() throws IOException {
+        if (expectsJournal()) {
+            store(record.with(Run.SYNCED, record.pageCacheId()));
         }
     }
 
     /**
      * Records a new run, after recovery and before the first acknowledgement.
      *
-     * @param isSynced whether all that was recovered is durable, and every write will be before it
-     *     is acknowledged
+     * @param isJournaled whether all that was recovered is durable, and every write will be before
+     *     it is acknowledged
      */
-    public synchronized void beginRun(boolean isSynced) throws IOException {
-        store(isSynced ? record.with(Run.SYNCED, 0) : record.with(Run.CACHED, pageCacheId()));
+    public synchronized void beginRun(boolean isJournaled) throws IOException {
+        store(record.with(isJournaled ? Run.JOURNALED : Run.CACHED, pageCacheId()));
         isRunning = true;
     }
 

@@ -24,6 +24,7 @@ final class ChainScan {
 
     private final List<RecoveredFile> files;
     private final Set<Integer> blank;
+    private final boolean mayHaveLostPower;
     private final List<FrameScan> scans = new ArrayList<>();
     private final boolean[] durableFrom;
     private final List<Gap> gaps = new ArrayList<>();
@@ -40,8 +41,10 @@ final class ChainScan {
     /**
      * @param files with their headers; some may be damaged
      * @param blank numbers of files that were there and held nothing at all
+     * @param mayHaveLostPower whether a file may be missing because its name was never synced
      */
-    ChainScan(Disk disk, List<RecoveredFile> files, Set<Integer> blank) {
+    ChainScan(Disk disk, List<RecoveredFile> files, Set<Integer> blank, boolean mayHaveLostPower) {
+        this.mayHaveLostPower = mayHaveLostPower;
         this.disk = disk;
 
         this.files = files;
@@ -49,7 +52,7 @@ final class ChainScan {
         this.durableFrom = new boolean[files.size() + 1];
     }
 
-    /** The first file may follow shared frames that a power cut has taken. */
+    /** The first file may follow shared frames, or a file, that a power cut has taken. */
     void mayFollowLostFrames() {
         mayFollowLostFrames = true;
     }
@@ -107,11 +110,12 @@ final class ChainScan {
             }
             long first = file.file().firstOffset();
             if (end >= 0 && first > end) {
-                boolean wasThere = isBlankBefore(at) || !isFileMissing(at);
+                boolean isExplained =
+                        (mayHaveLostPower && at > 0) || isBlankBefore(at) || !isFileMissing(at);
                 boolean lost =
                         at == 0 && mayFollowLostFrames
                                 || isLostWithin(at - 1)
-                                || wasThere && isTailLost(at - 1);
+                                || isExplained && isTailLost(at - 1);
                 if (!durableFrom[at] && lost) {
                     return at;
                 }
@@ -151,8 +155,8 @@ final class ChainScan {
     }
 
     /**
-     * Whole files do not vanish in a power cut while later ones stay: somebody removed it. Or its
-     * number was skipped, because the file was refused; then no entry is missing.
+     * Somebody removed the file before this one, or a power cut took its name. Or its number was
+     * skipped, because the file was refused; then no entry is missing.
      */
     private boolean isFileMissing(int at) {
         return at == 0 || files.get(at).file().seq() != files.get(at - 1).file().seq() + 1;

@@ -1,10 +1,12 @@
 package io.walrus.wal.recovery;
 
+import io.walrus.wal.disk.Disk;
 import io.walrus.wal.file.FileView;
 import io.walrus.wal.file.SparseIndex;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.FrameFormat;
 import io.walrus.wal.format.Zeros;
+import io.walrus.wal.health.Finding;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -23,13 +25,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FrameScan {
 
-    private static final int SECTOR_BYTES = 512;
+    private static final int SECTOR_BYTES = Disk.SECTOR_BYTES;
 
     private final FileView window;
     private final FileHeader header;
     private final int fileBytes;
     private final FileHeader.Mark mark;
     private final SparseIndex index;
+    private final DamageCheck check;
     private final CRC32C crc = new CRC32C();
     private final List<Hole> holes = new ArrayList<>();
 
@@ -39,6 +42,7 @@ public final class FrameScan {
     private int lastPosition;
     private int garbageBytes;
     private boolean tailLooksLost;
+    private Finding tail = Finding.TORN_WRITE;
     private boolean cut;
     private long timestampMillis;
 
@@ -69,6 +73,9 @@ public final class FrameScan {
         this.header = found.header();
         this.fileBytes = found.bytes();
         this.mark = found.mark();
+        this.check =
+                new DamageCheck(
+                        window, fileBytes, header.fileBytes(), DamageCheck.Background.ZEROS);
         this.index = new SparseIndex();
         found.file().index(index);
         this.nextOffset = header.firstOffset();
@@ -99,7 +106,7 @@ public final class FrameScan {
                 // Another process is writing the file: it finished this frame, and then that one.
                 continue;
             }
-            boolean looksLost = looksLost(position, next);
+            boolean looksLost = looksLost(position, next) && !isDamaged();
             window.load(next, FrameFormat.HEADER_BYTES);
             long found = FrameFormat.firstOffset(window.bytes, next - window.base);
             holes.add(new Hole(position, nextOffset, found, next, looksLost));
@@ -108,7 +115,16 @@ public final class FrameScan {
         }
         lastPosition = position;
         garbageBytes = garbageFrom(position);
-        tailLooksLost = tailLooksLost();
+        if (garbageBytes > 0 && isDamaged()) {
+            tail = Finding.DAMAGE;
+        } else if (garbageBytes > 0 && isCutShort()) {
+            tail = Finding.SHORTENED_FILE;
+        }
+        tailLooksLost = tail != Finding.DAMAGE && tailLooksLost();
+    }
+
+    private boolean isDamaged() throws IOException {
+        return check.isDamaged(position, FrameFormat.expected(header, nextOffset));
     }
 
     /** What should follow was never written, as far as one can see; else it is damaged. */
@@ -239,6 +255,7 @@ public final class FrameScan {
                 index.forgetFrom(position);
                 holes.subList(at, holes.size()).clear();
                 tailLooksLost = true;
+                tail = Finding.LOST_WRITES;
                 cut = true;
                 return;
             }
@@ -284,6 +301,11 @@ public final class FrameScan {
     /** Bytes behind the kept part, up to the last that is not zero. */
     public int garbageBytes() {
         return garbageBytes;
+    }
+
+    /** What explains the {@link #garbageBytes}. */
+    Finding tail() {
+        return tail;
     }
 
     /** Nothing seems to have been written behind the kept part. */

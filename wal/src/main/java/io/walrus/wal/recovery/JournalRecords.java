@@ -8,7 +8,9 @@ import io.walrus.wal.format.JournalRecord;
 import io.walrus.wal.format.Zeros;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the records of one journal file through a window of limited size, because a journal may be
@@ -19,25 +21,44 @@ final class JournalRecords {
     private final FileView window;
     private final int bytes;
     private final int salt;
+    private final DamageCheck check;
     private final CRC32C crc = new CRC32C();
 
-    JournalRecords(DiskFile file, int salt) throws IOException {
+    /**
+     * @param isRecycled whether the records of an earlier use follow the current ones
+     */
+    JournalRecords(DiskFile file, int salt, boolean isRecycled) throws IOException {
         this.window = ChannelFileIo.wideWindow(file);
         this.bytes = (int) file.size();
         this.salt = salt;
+        this.check =
+                new DamageCheck(
+                        window,
+                        bytes,
+                        bytes,
+                        isRecycled
+                                ? DamageCheck.Background.OLD_SECTORS
+                                : DamageCheck.Background.ZEROS);
+    }
+
+    int bytes() {
+        return bytes;
     }
 
     /** The record at a position; null if there is none that is whole, its frame included. */
-    JournalRecord at(int position) throws IOException {
-        if (!window.load(position, JournalRecord.HEADER_BYTES)) {
-            return null;
-        }
-        int index = position - window.base;
-        JournalRecord record = JournalRecord.read(window.bytes, index, bytes - position, salt, crc);
+    @Nullable JournalRecord at(int position) throws IOException {
+        JournalRecord record = headAt(position);
         boolean whole =
                 record != null
                         && (record.kind() == JournalRecord.CURSOR || hasFrame(position, record));
         return whole ? record : null;
+    }
+
+    private @Nullable JournalRecord headAt(int position) throws IOException {
+        return window.load(position, JournalRecord.HEADER_BYTES)
+                ? JournalRecord.read(
+                        window.bytes, position - window.base, Integer.MAX_VALUE, salt, crc)
+                : null;
     }
 
     private boolean hasFrame(int position, JournalRecord record) throws IOException {
@@ -60,13 +81,29 @@ final class JournalRecords {
     }
 
     /**
-     * The next whole record that was written when a place was durable; -1 if there is none, and
-     * that place is where a write was cut short.
+     * Whether a position without a whole record is damaged. Otherwise the records end there, or a
+     * write was cut short. A journal file is synced at its full size, so no crash shortens it.
      */
-    int nextAfterDamage(int from) throws IOException {
-        for (int at = nextHead(from + FrameFormat.ALIGNMENT); at >= 0; ) {
+    boolean isDamagedAt(int position) throws IOException {
+        JournalRecord head = headAt(position);
+        int frameAt = position + JournalRecord.HEADER_BYTES;
+        boolean isDamaged =
+                head == null
+                        ? check.isDamaged(position, JournalRecord.expected(salt))
+                        : head.frameBytes() > bytes - frameAt
+                                || check.isDamaged(frameAt, head.expectedFrame());
+        return isDamaged || nextAfter(position, record -> record.group() > position) >= 0;
+    }
+
+    /** Returns the position of the next whole record, or -1 if there is none. */
+    int nextAfter(int position) throws IOException {
+        return nextAfter(position, record -> true);
+    }
+
+    private int nextAfter(int position, Predicate<JournalRecord> wanted) throws IOException {
+        for (int at = nextHead(position + FrameFormat.ALIGNMENT); at >= 0; ) {
             JournalRecord record = at(at);
-            if (record != null && record.group() > from) {
+            if (record != null && wanted.test(record)) {
                 return at;
             }
             at = nextHead(at + FrameFormat.ALIGNMENT);

@@ -1,6 +1,7 @@
 package io.walrus.wal.recovery;
 
 import io.walrus.wal.WalException;
+import io.walrus.wal.WalOptions;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.disk.DiskFiles;
@@ -8,6 +9,8 @@ import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.JournalHeader;
 import io.walrus.wal.format.JournalRecord;
 import io.walrus.wal.format.LogLayout;
+import io.walrus.wal.health.Finding;
+import io.walrus.wal.health.LossMark;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,36 +30,55 @@ final class JournalReplay {
 
     private final Disk disk;
     private final Path dir;
+    private final long streamFileBytes;
+    private final LossMark loss;
     private final RecoveryReportBuilder findings;
     private final ReplayTarget target;
     private long lastSequence;
 
-    private record JournalFile(Path path, JournalHeader header) {}
+    private record JournalFile(Path path, JournalHeader header) {
 
-    JournalReplay(Disk disk, Path dir, RecoveryReportBuilder findings, ReplayTarget target) {
+        JournalRecords recordsIn(DiskFile file) throws IOException {
+            boolean isRecycled = !path.endsWith(LogLayout.journalFile(header.sequence()));
+            return new JournalRecords(file, header.salt(), isRecycled);
+        }
+    }
+
+    JournalReplay(
+            Disk disk,
+            WalOptions options,
+            LossMark loss,
+            RecoveryReportBuilder findings,
+            ReplayTarget target) {
         this.disk = disk;
-        this.dir = dir;
+        this.dir = options.directory().resolve(LogLayout.JOURNAL);
+        this.streamFileBytes = options.fileBytes();
+        this.loss = loss;
         this.findings = findings;
         this.target = target;
     }
 
     /** Returns the highest sequence that was ever used. */
     long run() throws IOException {
-        if (!disk.exists(dir)) {
-            return 0;
+        List<JournalFile> files = disk.exists(dir) ? files() : List.of();
+        if (files.isEmpty() && loss.expectsJournal()) {
+            findings.lost(dir, 0, "the journal", Finding.DAMAGE);
         }
-        // A killed opening may have deleted a file, which must not be replayed again.
-        disk.syncDirectory(dir);
-        List<JournalFile> files = files();
         RecoveryReportBuilder report = findings;
         do {
-            for (JournalFile file : files) {
-                replay(file, report);
+            for (int at = 0; at < files.size(); at++) {
+                int nextBytes = at + 1 < files.size() ? firstRecordBytes(files.get(at + 1)) : 0;
+                replay(files.get(at), nextBytes, report);
             }
             // Later passes find the same.
-            report = new RecoveryReportBuilder();
+            report = new RecoveryReportBuilder(finding -> false);
         } while (target.endPass());
+        if (target.hasMetUnknownStream()) {
+            // The catalog is synced before the journal.
+            loss.found(Finding.DAMAGE);
+        }
         target.force();
+        loss.journalReplayed();
         for (JournalFile done : files) {
             disk.delete(done.path());
             disk.syncDirectory(dir);
@@ -65,6 +87,8 @@ final class JournalReplay {
     }
 
     private List<JournalFile> files() throws IOException {
+        // A killed opening may have deleted a file, which must not be replayed again.
+        disk.syncDirectory(dir);
         List<JournalFile> files = new ArrayList<>();
         for (String name : disk.list(dir)) {
             Path path = dir.resolve(name);
@@ -92,35 +116,55 @@ final class JournalReplay {
         return files;
     }
 
-    private void replay(JournalFile journal, RecoveryReportBuilder report) throws IOException {
+    /** Returns the space that the first record of a file takes, or 0 if there is none. */
+    private int firstRecordBytes(JournalFile journal) throws IOException {
         try (DiskFile file = disk.openReadOnly(journal.path())) {
-            replay(journal.path(), new JournalRecords(file, journal.header().salt()), report);
+            JournalRecord first = journal.recordsIn(file).at(JournalHeader.BYTES);
+            return first == null ? 0 : JournalRecord.padded(first.frameBytes());
         }
     }
 
-    private void replay(Path path, JournalRecords records, RecoveryReportBuilder report)
+    /**
+     * @param nextBytes the size of the record that began the next file, or 0
+     */
+    private void replay(JournalFile journal, int nextBytes, RecoveryReportBuilder report)
             throws IOException {
-        int position = JournalHeader.BYTES;
-        while (true) {
-            JournalRecord record = records.at(position);
-            if (record == null) {
-                int next = records.nextAfterDamage(position);
+        try (DiskFile file = disk.openReadOnly(journal.path())) {
+            JournalRecords records = journal.recordsIn(file);
+            int end = applyFrom(JournalHeader.BYTES, records);
+            while (records.isDamagedAt(end) || endsEarly(records.bytes(), end, nextBytes)) {
+                report.lost(journal.path(), end, "a journal record", Finding.DAMAGE);
+                int next = records.nextAfter(end);
                 if (next < 0) {
                     break;
                 }
-                report.damage(
-                        "",
-                        path,
-                        position,
-                        -1,
-                        "a journal record is damaged, and the damage extends to byte " + next);
-                position = next;
-                continue;
+                end = applyFrom(next, records);
             }
+            report.scanned(end);
+        }
+    }
+
+    /**
+     * Whether the file was shortened, or has lost its last records. The next file takes over only
+     * when a record does not fit, and after this one is synced.
+     */
+    private boolean endsEarly(int fileBytes, int end, int nextBytes) {
+        int room = fileBytes - end;
+        return (nextBytes > 0 && nextBytes <= room)
+                || (room < JournalRecord.HEADER_BYTES
+                        && !JournalHeader.isFileSize(fileBytes, streamFileBytes));
+    }
+
+    /** Applies consecutive records, and returns the position after them. */
+    private int applyFrom(int start, JournalRecords records) throws IOException {
+        int position = start;
+        for (JournalRecord record = records.at(position);
+                record != null;
+                record = records.at(position)) {
             apply(record, records, position);
             position += JournalRecord.padded(record.frameBytes());
         }
-        report.scanned(position);
+        return position;
     }
 
     private void apply(JournalRecord record, JournalRecords records, int position)

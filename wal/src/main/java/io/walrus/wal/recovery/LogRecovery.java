@@ -41,7 +41,7 @@ public final class LogRecovery {
     private final LossMark loss;
     private final Catalog catalog;
     private final CursorStore cursors;
-    private final RecoveryReportBuilder findings = new RecoveryReportBuilder();
+    private final RecoveryReportBuilder findings;
     private final UnsyncedBytes unsynced;
     private final SharedFiles sharedFiles = new SharedFiles();
     private final SharedRecovery shared;
@@ -56,6 +56,7 @@ public final class LogRecovery {
         this.disk = disk;
         this.catalog = catalog;
         this.cursors = cursors;
+        this.findings = new RecoveryReportBuilder(loss);
         this.unsynced = new UnsyncedBytes(disk, options.directory());
         this.shared =
                 new SharedRecovery(
@@ -64,18 +65,24 @@ public final class LogRecovery {
                         findings,
                         sharedFiles);
         catalog.cut().ifPresent(findings::cut);
+        if (catalog.found().damagedAt() >= 0) {
+            findings.lost(
+                    options.directory().resolve(LogLayout.CATALOG),
+                    catalog.found().damagedAt(),
+                    "the end of the catalog");
+        }
     }
 
     /** The last frames of busy files, where no journal had them. */
     public void replayTails() throws IOException {
-        new TailReplay(disk, options.directory(), loss).run();
+        new TailReplay(disk, options.directory(), catalog, loss, findings).run();
     }
 
     /** Returns the highest sequence that a file of the journal had. */
     public long replayJournal() throws IOException {
         Path dir = options.directory();
         try (var target = new ReplayTarget(disk, dir, catalog, cursors, options.openFilesMax())) {
-            return new JournalReplay(disk, dir.resolve(LogLayout.JOURNAL), findings, target).run();
+            return new JournalReplay(disk, options, loss, findings, target).run();
         }
     }
 
@@ -97,9 +104,10 @@ public final class LogRecovery {
         for (StreamRecord log : logs) {
             int before = findings.damages().size();
             // Like those of the journal, its findings belong to no topic.
-            RecoveredStream found =
-                    filesOf(new StreamRecord(log.id(), "", false, -1, log.startOffset()), files)
-                            .run();
+            StreamRecovery own =
+                    filesOf(new StreamRecord(log.id(), "", false, -1, log.startOffset()), files);
+            own.afterIntactSharedLogs(false);
+            RecoveredStream found = own.run();
             shared.add(
                     log,
                     found,
@@ -200,7 +208,7 @@ public final class LogRecovery {
                 LogLayout.streamIn(options.directory(), record.id()),
                 findings,
                 unsynced,
-                loss);
+                loss.mayHaveLostPower());
     }
 
     /** Directories of streams that were deleted, or whose creation a power cut took. */
@@ -233,7 +241,7 @@ public final class LogRecovery {
         var reported =
                 new WalException(
                         failure.kind(),
-                        "%s. Recovery had begun to remove torn writes, which the next opening may not report: %s%s"
+                        "%s. Recovery had begun to remove incomplete writes, which the next opening may not report: %s%s"
                                 .formatted(
                                         failure.getMessage(),
                                         named,

@@ -1,6 +1,7 @@
 package io.walrus.wal.recovery;
 
 import io.walrus.wal.file.StreamFile;
+import io.walrus.wal.health.Finding;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,10 +50,6 @@ public record RecoveredStream(
                 frames.file());
     }
 
-    /**
-     * Where what was lost begins.
-     *
-     * @param torn a write was cut short; else a power cut took entries that were never durable
-     */
-    public record Lost(Path file, long position, boolean torn) {}
+    /** Where what was lost begins. */
+    public record Lost(Path file, long position, Finding finding) {}
 }

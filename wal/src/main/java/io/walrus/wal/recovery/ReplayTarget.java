@@ -45,6 +45,7 @@ final class ReplayTarget implements AutoCloseable {
     private final int openFilesMax;
     private boolean hasSkipped;
     private boolean cursorsMoved;
+    private long highestStreamId;
     private long heldBytes;
 
     /** A file of a stream; its path costs more to put together than a frame to write. */
@@ -78,6 +79,7 @@ final class ReplayTarget implements AutoCloseable {
     }
 
     void cursor(long streamId, int slot, long value) {
+        highestStreamId = Math.max(highestStreamId, streamId);
         if (streams.containsKey(streamId) && slotsOf(streamId).contains(slot)) {
             cursors.set(slot, streamId, value);
             cursorsMoved = true;
@@ -90,6 +92,7 @@ final class ReplayTarget implements AutoCloseable {
 
     /** Deleted, sealed and given-up places need nothing: they were durable before that was said. */
     void frame(FileHeader header, int position, ByteBuffer frame) throws IOException {
+        highestStreamId = Math.max(highestStreamId, header.streamId());
         StreamRecord stream = streams.get(header.streamId());
         long end = FrameFormat.firstOffset(frame, 0) + FrameFormat.count(frame, 0);
         if (stream == null || stream.sealed() || end <= stream.startOffset()) {
@@ -111,6 +114,11 @@ final class ReplayTarget implements AutoCloseable {
         if (heldBytes > HELD_BYTES_MAX) {
             writeAll();
         }
+    }
+
+    /** Whether a record belongs to a stream that is newer than all that the catalog has had. */
+    boolean hasMetUnknownStream() {
+        return highestStreamId >= catalog.found().idBound();
     }
 
     /** Null if the file belongs to another pass. */

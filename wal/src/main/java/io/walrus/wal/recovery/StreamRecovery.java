@@ -1,5 +1,6 @@
 package io.walrus.wal.recovery;
 
+import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalException;
 import io.walrus.wal.catalog.StreamRecord;
 import io.walrus.wal.disk.Closeables;
@@ -16,7 +17,7 @@ import io.walrus.wal.format.LittleEndian;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.format.PreallocationMark;
 import io.walrus.wal.format.Zeros;
-import io.walrus.wal.health.LossMark;
+import io.walrus.wal.health.Finding;
 import io.walrus.wal.health.UnsyncedBytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -34,7 +35,7 @@ import java.util.regex.Pattern;
 final class StreamRecovery {
 
     private static final int ABANDONED_BYTES_CHECKED = 4 << 10;
-    private static final int SECTOR_BYTES = 512;
+    private static final int SECTOR_BYTES = Disk.SECTOR_BYTES;
     private static final Pattern FILE_NAME = Pattern.compile("[0-9a-f]{8}\\.log");
 
     private final Disk disk;
@@ -44,7 +45,7 @@ final class StreamRecovery {
     private final RecoveryReportBuilder findings;
     private final Path dir;
     private final UnsyncedBytes unsynced;
-    private final LossMark loss;
+    private final boolean mayHaveLostPower;
     private final Set<Integer> blank = new HashSet<>();
     private String stopped;
     private long endOffset;
@@ -62,8 +63,8 @@ final class StreamRecovery {
             Path dir,
             RecoveryReportBuilder findings,
             UnsyncedBytes unsynced,
-            LossMark loss) {
-        this.loss = loss;
+            boolean mayHaveLostPower) {
+        this.mayHaveLostPower = mayHaveLostPower;
         this.disk = disk;
 
         this.files = files;
@@ -189,13 +190,30 @@ final class StreamRecovery {
                             && last.bytes() >= FileFactory.PREPARED_AHEAD_FROM_BYTES
                             && isZero(last.path(), last.zerosFrom(), ABANDONED_BYTES_CHECKED);
             if (!prepared) {
-                findings.cut(record.name(), last.file().path(), 0, last.bytes());
-                if (!isZero(last.path(), FileHeader.BYTES, last.bytes())) {
-                    lost = new RecoveredStream.Lost(last.path(), 0, false);
-                }
+                reportAbandoned(last);
             }
             drop(last);
         }
+    }
+
+    private void reportAbandoned(RecoveredFile file) throws IOException {
+        if (isZero(file.path(), FileHeader.BYTES, file.bytes())) {
+            findings.cut(new RecoveryReport.Cut(record.name(), file.path(), 0, file.bytes()));
+        } else {
+            reportCut(file.path(), 0, file.bytes(), Finding.LOST_WRITES);
+        }
+    }
+
+    private void reportCut(Path path, int position, int bytes, Finding finding) throws IOException {
+        boolean isDamage = findings.cut(record.name(), path, position, bytes, finding);
+        boolean isLast = lost == null && finding != Finding.LOST_WRITES;
+        lost =
+                new RecoveredStream.Lost(
+                        path,
+                        position,
+                        isDamage
+                                ? Finding.DAMAGE
+                                : isLast ? Finding.TORN_WRITE : Finding.LOST_WRITES);
     }
 
     /**
@@ -364,21 +382,20 @@ final class StreamRecovery {
     }
 
     private void findEnd(List<RecoveredFile> found) throws IOException {
-        var scan = new ChainScan(disk, found, blank);
-        // A topic's first file starts after its start offset only if shared frames preceded it.
+        var scan = new ChainScan(disk, found, blank, mayHaveLostPower);
+        // A topic's first file starts after its start offset only if shared frames preceded it,
+        // or a file whose name was never synced.
         if (areSharedLogsIntact
                 && !found.isEmpty()
-                && (hasSharedFrames || found.get(0).file().seq() == 1)) {
+                && (hasSharedFrames || mayHaveLostPower || found.get(0).file().seq() == 1)) {
             scan.mayFollowLostFrames();
         }
         int kept = scan.run(record.startOffset());
         FrameScan last = kept == 0 ? null : scan.scan(kept - 1);
         endsInGarbage = last != null && !last.isTailLost();
-        RecoveredStream.Lost first = lost(found, kept, last);
-        lost = first == null ? lost : first;
         for (int at = found.size() - 1; at >= kept; at--) {
             RecoveredFile dropped = found.remove(at);
-            findings.cut(record.name(), dropped.path(), 0, dropped.bytes());
+            reportCut(dropped.path(), 0, dropped.bytes(), Finding.LOST_WRITES);
             drop(dropped);
         }
         found.stream().filter(RecoveredFile::unwritten).forEach(this::tellDamaged);
@@ -404,16 +421,6 @@ final class StreamRecovery {
         endOffset = Math.max(record.startOffset(), end);
         timestampMillis = last == null ? 0 : last.timestampMillis();
         dropBehindStart(found, end);
-    }
-
-    /** What was written behind the last entry that is kept; null if nothing was. */
-    private static RecoveredStream.Lost lost(List<RecoveredFile> found, int kept, FrameScan last) {
-        boolean dropsFiles = kept < found.size();
-        if (last != null && last.garbageBytes() > 0) {
-            boolean torn = !dropsFiles && !last.isCut();
-            return new RecoveredStream.Lost(found.get(kept - 1).path(), last.end(), torn);
-        }
-        return dropsFiles ? new RecoveredStream.Lost(found.get(kept).path(), 0, false) : null;
     }
 
     /**
@@ -470,7 +477,7 @@ final class StreamRecovery {
             return;
         }
         if (last && scan.garbageBytes() > 0) {
-            cut(found.path(), scan.end(), scan.garbageBytes());
+            cut(found.path(), scan.end(), scan.garbageBytes(), scan.tail());
         }
         if (scan.end() > found.bytes()) {
             pad(found.path(), found.bytes(), scan.end());
@@ -525,9 +532,8 @@ final class StreamRecovery {
     }
 
     /** Forced, because what comes after it must never see the old bytes again. */
-    private void cut(Path path, int position, int bytes) throws IOException {
-        loss.beforeCuttingTornWrite();
-        findings.cut(record.name(), path, position, bytes);
+    private void cut(Path path, int position, int bytes, Finding finding) throws IOException {
+        reportCut(path, position, bytes, finding);
         unsynced.beforeRepair();
         try (DiskFile file = disk.open(path)) {
             FileFactory.fill(file, position, position + bytes);

@@ -8,6 +8,10 @@
  * and the bytes look like a write that never reached the disk. If both hold, the topic ends there
  * and the truncation is reported. Otherwise, recovery reports damage.
  *
+ * <p>The last write of a file is always removed if it is not intact. {@link
+ * io.walrus.wal.recovery.DamageCheck} decides whether a crash explains that. If none does, recovery
+ * first sets the {@link io.walrus.wal.health.LossMark}.
+ *
  * <p>This package is internal and can change in any release.
  */
 package io.walrus.wal.recovery;

@@ -6,9 +6,12 @@ import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.format.CatalogFormat;
 import io.walrus.wal.format.DirectoryFormat;
 import io.walrus.wal.format.LogLayout;
+import io.walrus.wal.format.RunRecord;
+import io.walrus.wal.health.Finding;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** Reads the two files that say what a directory is: the mark of its format and the catalogue. */
 final class DirectoryCheck {
@@ -53,6 +56,14 @@ final class DirectoryCheck {
                     format,
                     DirectoryFormat.damagedCopy(bytes),
                     "one of the two copies of the format marker is damaged; nothing is lost");
+        }
+        if (RunRecord.damagedCopy(bytes) >= 0) {
+            findings.damaged(
+                    format,
+                    RunRecord.damagedCopy(bytes),
+                    RunRecord.in(bytes).isPresent()
+                            ? "one of the two copies of the run record is damaged; nothing is lost"
+                            : "both copies of the run record are damaged, so it is unknown whether writes were lost");
         }
     }
 
@@ -106,11 +117,16 @@ final class DirectoryCheck {
                         "one of the two copies of a record is damaged; nothing is lost");
             }
         }
-        if (scan.gap()) {
+        if (scan.finding().equals(Optional.of(Finding.DAMAGE))) {
+            findings.damaged(
+                    file,
+                    scan.lostFrom(),
+                    "the last records are damaged or missing, and may have been acknowledged");
+        } else if (scan.gap()) {
             findings.note(
                     file,
                     scan.cutAt(),
-                    "some records were lost in a power cut; they were never durable");
+                    "some records are missing, as after a power cut before their sync");
         } else if (tornAt >= 0) {
             findings.note(file, tornAt, "the last record is torn or still being written");
         }

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -116,6 +117,11 @@ final class OverlayDisk implements Disk {
     @Override
     public long availableBytes(Path dir) throws IOException {
         return below.availableBytes(dir);
+    }
+
+    @Override
+    public OptionalLong pageCacheId(Path dir) {
+        return below.pageCacheId(dir);
     }
 
     /** Nobody else sees the changes, so nobody has to be kept away. */

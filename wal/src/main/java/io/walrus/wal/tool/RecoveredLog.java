@@ -89,6 +89,7 @@ final class RecoveredLog implements Closeable {
                             one -> findings.damaged(one.file(), one.position(), one.what()));
                     return log;
                 }
+                log.close();
             } catch (NoSuchFileException removed) {
                 if (attempt == ATTEMPTS) {
                     throw removed;

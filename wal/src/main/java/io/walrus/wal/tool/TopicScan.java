@@ -6,6 +6,7 @@ import io.walrus.wal.file.ChannelFileIo;
 import io.walrus.wal.file.SharedFrames;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.FrameFormat;
+import io.walrus.wal.health.Finding;
 import io.walrus.wal.recovery.FrameScan;
 import io.walrus.wal.recovery.FrameScan.FrameVisitor;
 import io.walrus.wal.recovery.RecoveredFile;
@@ -225,13 +226,21 @@ final class TopicScan {
 
     private void tellLost(RecoveredStream.Lost lost) {
         long next = Math.max(nextOffset, topic.stream().startOffset());
+        if (lost.finding() == Finding.DAMAGE) {
+            damaged(
+                    lost.file(),
+                    lost.position(),
+                    "the entries starting at %d are damaged or missing, and may have been acknowledged"
+                            .formatted(next));
+            return;
+        }
         findings.note(
                 lost.file(),
                 lost.position(),
-                (lost.torn()
+                (lost.finding() == Finding.TORN_WRITE
                                 ? "topic %s: entry %d is torn or still being written"
-                                : "topic %s: the entries starting at %d were lost in a"
-                                        + " power cut; they were never durable")
+                                : "topic %s: the entries starting at %d are missing, as after a"
+                                        + " power cut before their sync")
                         .formatted(topic.name(), next));
     }
 

@@ -33,7 +33,7 @@ class CatalogFaultTest {
     }
 
     private static Catalog open(SimulatedDisk disk) {
-        return Catalog.open(disk, DIR, 1_000);
+        return Catalog.open(disk, DIR, 1_000, finding -> false);
     }
 
     /** Three streams, one of them deleted, a seal, a cursor: 14 records of 7 kinds of places. */

@@ -37,7 +37,7 @@ class CatalogTest {
     }
 
     private Catalog open() {
-        return Catalog.open(disk, DIR, 1_000);
+        return Catalog.open(disk, DIR, 1_000, finding -> false);
     }
 
     @Test
@@ -207,13 +207,13 @@ class CatalogTest {
     @Test
     void itWorksOnARealFileSystemAndKeepsOthersOut(@TempDir Path dir) throws IOException {
         Disk real = new RealDisk();
-        try (Catalog catalog = Catalog.open(real, dir, 0)) {
+        try (Catalog catalog = Catalog.open(real, dir, 0, finding -> false)) {
             for (int i = 0; i < 1_000; i++) {
                 catalog.create("topic-" + i);
             }
             catalog.force();
         }
-        try (Catalog catalog = Catalog.open(real, dir, 0)) {
+        try (Catalog catalog = Catalog.open(real, dir, 0, finding -> false)) {
             assertThat(catalog.streams()).hasSize(1_000);
         }
         if (!OS.WINDOWS.isCurrentOs()) {

@@ -44,7 +44,7 @@ final class TailHeaderTest {
     }
 
     private int frames() {
-        return (TailHeader.read(bytes).end(bytes) - TailHeader.BYTES) / PADDED_BYTES;
+        return (TailHeader.read(bytes).end(bytes).position() - TailHeader.BYTES) / PADDED_BYTES;
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.walrus.wal.Backend;
 import io.walrus.wal.Backends;
 import io.walrus.wal.Entry;
+import io.walrus.wal.SimulatedWal;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import io.walrus.wal.WalOptions;
@@ -18,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +32,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReleasedLogsTest {
 
     private static final int READ_BYTES = 1 << 20;
+
+    private static final Set<String> NEITHER_CLOSED_NOR_SYNCED =
+            Set.of(
+                    "v1/failed",
+                    "v1/failed-sync",
+                    "v1/killed-channel-tails",
+                    "v1/killed-mapped-tails");
 
     @TempDir private Path dir;
 
@@ -48,6 +57,8 @@ class ReleasedLogsTest {
         try (Wal wal = Wal.open(options)) {
             assertThat(wal.recovery().damages()).isEmpty();
             assertThat(wal.recovery().cuts()).isEmpty();
+            assertThat(SimulatedWal.lossMark(wal).loss().isPresent())
+                    .isEqualTo(NEITHER_CLOSED_NOR_SYNCED.contains(golden.name()));
             assertThat(textOf(wal)).isEqualTo(golden.text());
             for (String topic : wal.topics()) {
                 goOn(wal, topic);

@@ -343,14 +343,18 @@ class WalToolTest {
     }
 
     @Test
-    void aTornLastFrameOfAnOpenLogIsNoDamage() throws IOException {
+    void aTornLastFrameOfAnOpenLogIsNoDamageButAFlippedBitIs() throws IOException {
         try (Wal wal = Wal.open(options().fsync(FsyncPolicy.none()))) {
             wal.append("live", utf8("whole"));
             copy(dir.resolve("log"), dir.resolve("copy"));
         }
         Path file = dir.resolve("copy/streams/0000000000000003/00000001.log");
         byte[] bytes = Files.readAllBytes(file);
-        bytes[64 + 48] ^= 1;
+        flip(file, 64 + 48);
+        assertThat(run("verify", dir.resolve("copy").toString())).isEqualTo(WalTool.DAMAGED);
+        assertThat(out).contains("the entries starting at 0 are damaged or missing");
+        // The writer stores the checksum last.
+        Arrays.fill(bytes, 64 + 44, 64 + 48, (byte) 0);
         Files.write(file, bytes);
         assertThat(run("verify", dir.resolve("copy").toString())).as(out).isEqualTo(WalTool.FINE);
         assertThat(out).contains("topic live: entry 0 is torn or still being written");
