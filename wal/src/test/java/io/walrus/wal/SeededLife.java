@@ -21,7 +21,10 @@ final class SeededLife {
                         seed,
                         (options, disk) -> {
                             beforeOpening.accept(disk);
-                            return open(options, diskOf(seed, disk));
+                            return Wal.open(
+                                    options,
+                                    diskOf(seed, disk),
+                                    new ScheduledRuntime(disk::busyNanos));
                         });
         // Two lives in five keep topics in shared files: all of them, or all but the first.
         if (seed % 5 < 2 || Boolean.getBoolean("walrus.shared")) {
@@ -33,8 +36,8 @@ final class SeededLife {
         return life;
     }
 
-    static Wal open(WalOptions options, Disk disk) {
-        return Wal.open(options, disk, new ScheduledRuntime());
+    static Wal open(WalOptions options, SimulatedDisk disk) {
+        return Wal.open(options, disk, new ScheduledRuntime(disk::busyNanos));
     }
 
     /** Every third life is short of mappings: some are refused, and files are unmapped often. */

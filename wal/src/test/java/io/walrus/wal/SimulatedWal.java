@@ -13,9 +13,7 @@ import io.walrus.wal.sim.SimulatedRuntime;
  * thread, but never completes a stage: that always happens in a scheduled task, even after {@link
  * Wal#close}. An idle log schedules nothing unless its options have a retention limit.
  *
- * <p>To simulate a crash, crash the disk, drop the log and discard its tasks. Unless the policy is
- * {@code each()}, a power cut may lose a stream's unsynced file and keep the next one, which the
- * log reports as damage. {@link SimulatedDisk#keepNamesInOrder} rules that out.
+ * <p>To simulate a crash, crash the disk, drop the log and discard its tasks.
  */
 public final class SimulatedWal {
 
@@ -37,7 +35,7 @@ public final class SimulatedWal {
     public static Wal open(WalOptions options, SimulatedDisk disk, Tasks tasks, long seed) {
         disk.anonymizeLocks();
         disk.keepSectorsWhole();
-        return Wal.open(options, disk, new SimulatedRuntime(tasks, seed));
+        return Wal.open(options, disk, new SimulatedRuntime(tasks, disk::busyNanos, seed));
     }
 
     /** Returns the mark that a {@link LossMark.Observer} of this log gets. */

@@ -3,6 +3,7 @@ package io.walrus.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.testing.Effort;
+import io.walrus.wal.proof.Simulation;
 import io.walrus.wal.schedule.Scheduler;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
@@ -24,6 +26,7 @@ import org.junit.jupiter.api.Test;
 final class SimulationProofTest {
 
     private static final long SEEDS_DEFAULT = Effort.of(300, 10_000);
+    private static final int SEEDS_PER_SYNC_IN_PLACE_MAX = 100;
 
     @Test
     void everyPromiseHoldsOnEveryDisk() throws InterruptedException {
@@ -50,10 +53,11 @@ final class SimulationProofTest {
         int threads = Runtime.getRuntime().availableProcessors();
         ExecutorService lives = Executors.newFixedThreadPool(threads);
         var next = new AtomicLong(from);
+        var inPlace = new LongAdder();
         try {
             List<Future<?>> all = new ArrayList<>();
             for (int thread = 0; thread < threads; thread++) {
-                all.add(lives.submit(() -> liveOn(next, to, goesOn)));
+                all.add(lives.submit(() -> liveOn(next, to, goesOn, inPlace)));
             }
             for (Future<?> one : all) {
                 one.get();
@@ -64,14 +68,18 @@ final class SimulationProofTest {
             lives.shutdownNow();
         }
         assertThat(next.get()).isGreaterThan(from);
+        assertThat(inPlace.sum())
+                .as("bursts that were synced in place")
+                .isGreaterThanOrEqualTo((next.get() - from) / SEEDS_PER_SYNC_IN_PLACE_MAX);
     }
 
-    private static void liveOn(AtomicLong next, long to, BooleanSupplier goesOn) {
+    private static void liveOn(
+            AtomicLong next, long to, BooleanSupplier goesOn, LongAdder inPlace) {
         for (long seed = next.getAndIncrement();
                 seed < to && goesOn.getAsBoolean();
                 seed = next.getAndIncrement()) {
             try {
-                live(seed);
+                inPlace.add(live(seed));
             } catch (AssertionError broken) {
                 next.set(to);
                 throw broken;
@@ -79,13 +87,15 @@ final class SimulationProofTest {
         }
     }
 
-    private static void live(long seed) {
+    /** Returns how many bursts were synced in place. */
+    private static int live(long seed) {
         try {
-            Scheduler.run(
+            return Scheduler.run(
                     seed,
                     () -> {
-                        SeededLife.of(seed, disk -> {}).run();
-                        return seed;
+                        Simulation life = SeededLife.of(seed, disk -> {});
+                        life.run();
+                        return life.burstsSyncedInPlace();
                     });
         } catch (AssertionError broken) {
             throw new AssertionError(

@@ -16,9 +16,13 @@ final class CursorModel {
 
     private final Set<Long> afterPowerCut = new HashSet<>(Set.of(0L));
 
+    /** Every value that it has had, to which a damaged journal may take it back. */
+    private final Set<Long> history = new HashSet<>(Set.of(0L));
+
     /** Moved and persisted as far as a crash of the process goes. */
     void moved(long to, boolean durable) {
         value = to;
+        history.add(to);
         afterProcessCrash.clear();
         afterProcessCrash.add(to);
         if (durable) {
@@ -39,6 +43,7 @@ final class CursorModel {
 
     /** A move failed: it may have happened. */
     void attempted(long to) {
+        history.add(to);
         afterProcessCrash.add(to);
         afterPowerCut.add(to);
     }
@@ -72,18 +77,26 @@ final class CursorModel {
     }
 
     /** After a restart. A cursor beyond the end comes back to it: those entries are gone. */
-    void reopened(Crash crash, long found, long start, long end, boolean durableNow, String topic) {
+    void reopened(Reopening how, long found, long start, long end, String topic) {
+        Crash crash = how.crash();
+        Set<Long> possible = afterProcessCrash;
+        if (how.isMarked() && how.hasDamagedJournal()) {
+            possible = history;
+        } else if (how.isMarked() && crash == Crash.POWER) {
+            possible = afterPowerCut;
+        }
         Set<Long> allowed = new HashSet<>();
-        for (long each : crash == Crash.POWER ? afterPowerCut : afterProcessCrash) {
+        for (long each : possible) {
             allowed.add(Math.min(Math.max(each, start), end));
         }
         assertThat(allowed)
                 .as("CursorNeverGoesBack: cursor of %s [%d, %d) after %s", topic, start, end, crash)
                 .contains(Math.min(Math.max(found, start), end));
         value = Math.min(Math.max(found, start), end);
+        history.add(value);
         afterProcessCrash.clear();
         afterProcessCrash.add(value);
-        if (crash == Crash.PROCESS && !durableNow) {
+        if (crash == Crash.PROCESS && !how.readsAreDurable()) {
             afterPowerCut.add(value);
         } else {
             durable();

@@ -37,12 +37,28 @@ final class Payloads {
         return buffer.getInt(at + size - 4) == (int) crc.getValue();
     }
 
+    /** Whether these bytes contain the start of a payload that says whose it is. */
+    static boolean isIn(byte[] bytes, byte[] payload) {
+        ByteBuffer buffer = ByteBuffer.wrap(bytes);
+        for (int at = 0; at + HEADER_BYTES <= bytes.length; at += 4) {
+            if (buffer.getInt(at) == TAG
+                    && Arrays.equals(bytes, at, at + HEADER_BYTES, payload, 0, HEADER_BYTES)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** The one payload of that size for that place; no two places share one of 24 bytes or more. */
     static byte[] of(int topic, int life, long sequence, int size) {
         var bytes = ByteBuffer.allocate(Math.max(size, HEADER_BYTES));
         bytes.putInt(TAG).putInt(topic).putInt(life).putLong(sequence).putInt(size);
         long filler = mix(sequence * 31 + topic * 7L + life);
         boolean looksLikeFrames = filler % 5 == 0;
+        if (filler % 5 == 1) {
+            // Zeros look like sectors that were never written.
+            bytes.position(bytes.limit());
+        }
         while (bytes.remaining() >= 8) {
             filler = mix(filler);
             bytes.putLong(looksLikeFrames ? 0x57_46_52_4d_4d_52_46_57L : filler);

@@ -9,7 +9,6 @@ import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.proof.TopicModel.Presence;
-import io.walrus.wal.sim.LogPaths;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -18,19 +17,13 @@ import java.util.TreeSet;
 final class ReopenCheck {
 
     private final Wal wal;
+    private final Reopening how;
     private final Crash crash;
 
-    /** Under this policy what can be read is durable. */
-    private final boolean readsAreDurable;
-
-    /** The errors of the openings that have failed since the crash. */
-    private final String refusals;
-
-    ReopenCheck(Wal wal, Crash crash, boolean readsAreDurable, String refusals) {
-        this.refusals = refusals;
+    ReopenCheck(Wal wal, Reopening how) {
         this.wal = wal;
-        this.crash = crash;
-        this.readsAreDurable = readsAreDurable;
+        this.how = how;
+        this.crash = how.crash();
     }
 
     void run(List<TopicModel> topics) {
@@ -57,18 +50,6 @@ final class ReopenCheck {
         checkStart(topic);
         long floor = crash == Crash.POWER ? topic.durableEnd : topic.end();
         long end = wal.endOffset(topic.name);
-        // A cut in a shared file names no topic, because it cannot tell whose records it removed.
-        boolean toldCut =
-                wal.recovery().cuts().stream()
-                        .anyMatch(
-                                cut ->
-                                        cut.topic().equals(topic.name)
-                                                || (cut.topic().isEmpty()
-                                                        && LogPaths.isBelow(
-                                                                cut.file(), "streams")));
-        toldCut |=
-                refusals.contains("bytes of topic " + topic.name + " in ")
-                        || refusals.contains("bytes in " + Setting.DIR.resolve("streams"));
         // Rot in records that no index lists hides the end of a topic, which must then be reported.
         boolean toldUnknownEnd =
                 wal.recovery().damages().stream()
@@ -77,7 +58,7 @@ final class ReopenCheck {
                                         damage.topic().equals(topic.name)
                                                 && damage.offset() == end
                                                 && damage.what().contains("may have held"));
-        topic.reopened(crash, end, (toldCut && !readsAreDurable) || toldUnknownEnd);
+        topic.reopened(how, end, toldUnknownEnd);
         assertThat(wal.entryCount(topic.name))
                 .as("count of " + topic.name)
                 .isEqualTo(end - topic.start);
@@ -85,7 +66,7 @@ final class ReopenCheck {
         checkReport(topic, floor);
         scan(topic, Math.min(floor, end));
         checkCursors(topic);
-        if (crash != Crash.PROCESS || readsAreDurable) {
+        if (crash != Crash.PROCESS || how.readsAreDurable()) {
             topic.durable();
         }
         topic.durableEnd = Math.min(topic.durableEnd, topic.end());
@@ -95,7 +76,7 @@ final class ReopenCheck {
         boolean mayBeGone =
                 topic.presence != Presence.PRESENT
                         || topic.deleteWanted
-                        || crash == Crash.POWER && !topic.durablePresence;
+                        || how.mayLoseUnsynced() && !topic.durablePresence;
         if (!mayBeGone) {
             fail(
                     "AckedIsNeverLost: %s is gone after %s, with %d entries, %d of them durable",
@@ -132,7 +113,7 @@ final class ReopenCheck {
     private void checkReport(TopicModel topic, long floor) {
         for (RecoveryReport.Damage damage : wal.recovery().damages()) {
             if (damage.topic().equals(topic.name)) {
-                boolean torn = crash == Crash.POWER && floor <= damage.offset();
+                boolean torn = how.hasTornSectors() && floor <= damage.offset();
                 assertThat(torn || topic.isRotten())
                         .as(
                                 "no damage was done to %s below %d: %s",
@@ -160,7 +141,7 @@ final class ReopenCheck {
                 if (refused.kind() != Kind.DAMAGED) {
                     throw refused;
                 }
-                boolean allowed = crash == Crash.POWER && floor <= offset;
+                boolean allowed = how.hasTornSectors() && floor <= offset;
                 if (!allowed) {
                     topic.requireDamageAllowed(offset, refused);
                 }
@@ -175,11 +156,10 @@ final class ReopenCheck {
         topic.cursors.forEach(
                 (cursor, model) ->
                         model.reopened(
-                                crash,
+                                how,
                                 wal.cursor(topic.name, cursor).orElse(0),
                                 topic.start,
                                 topic.end(),
-                                readsAreDurable,
                                 topic.name + "/" + cursor));
     }
 }

@@ -9,16 +9,25 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Gives a log the same threads as a real one has, but those of the current {@link Scheduler}. */
 public final class ScheduledRuntime implements EngineRuntime {
 
     private final Scheduler scheduler = Scheduler.current();
+    private final LongSupplier diskNanos;
+
+    /**
+     * @param diskNanos the time that the disk has taken, although it answers at once
+     */
+    public ScheduledRuntime(LongSupplier diskNanos) {
+        this.diskNanos = diskNanos;
+    }
 
     @Override
     public long nanoTime() {
-        return scheduler.nanoTime();
+        return scheduler.nanoTime() + diskNanos.getAsLong();
     }
 
     @Override

@@ -6,12 +6,15 @@ import io.walrus.wal.Backend;
 import io.walrus.wal.Entry;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.RecoveryReport;
+import io.walrus.wal.SimulatedWal;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import io.walrus.wal.WalException.Kind;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.catalog.CatalogScan;
+import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.LogLayout;
+import io.walrus.wal.health.LossMark;
 import io.walrus.wal.proof.TopicModel.Presence;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.LogPaths;
@@ -24,10 +27,12 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -35,6 +40,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One seed, one life of a log: random calls and random trouble, and after each restart everything
@@ -47,6 +53,11 @@ public final class Simulation {
 
     /** Of so many lives one is with files that are made ahead. */
     private static final int BIG_FILES_EVERY = 10;
+
+    private static final int BURST_BYTES = 180_000;
+
+    /** Half of the flipped bits are among this many of the newest bytes of their file. */
+    private static final int NEWEST_BYTES = 200;
 
     private static final DiskCall[] CALLS_THAT_FAIL = {
         DiskCall.WRITE, DiskCall.WRITE, DiskCall.FORCE, DiskCall.FORCE, DiskCall.FORCE,
@@ -70,6 +81,21 @@ public final class Simulation {
     private boolean faulty;
 
     private boolean full;
+
+    /** Whether the disk keeps the assumption that each sector is written whole or not at all. */
+    private final boolean keepsSectorsWhole;
+
+    private final boolean isCloudVolume;
+    private int burstsSyncedInPlace;
+
+    /** The file in which a bit has flipped since the last opening. */
+    private @Nullable Path flipped;
+
+    /** The files whose two copies of everything would not survive a second flipped bit. */
+    private final Set<Path> worn = new HashSet<>();
+
+    private Optional<LossMark.Loss> unclearedLoss = Optional.empty();
+    private long lastLossId;
 
     private int sharedAbove = Integer.MAX_VALUE;
     private boolean usesDirectIo;
@@ -96,8 +122,25 @@ public final class Simulation {
         for (int i = 0; i < setting.topics(); i++) {
             topics.add(new TopicModel("topic-" + i, i));
         }
-        disk = new SimulatedDisk(random.nextLong());
-        disk.anonymizeLocks();
+        keepsSectorsWhole = random.nextInt(4) > 0;
+        isCloudVolume = setting.eachIsDurable() && random.nextInt(3) == 0;
+        disk = prepared(new SimulatedDisk(random.nextLong()));
+    }
+
+    private SimulatedDisk prepared(SimulatedDisk next) {
+        next.anonymizeLocks();
+        if (keepsSectorsWhole) {
+            next.keepSectorsWhole();
+        }
+        if (isCloudVolume) {
+            next.beCloudVolume();
+        }
+        return next;
+    }
+
+    /** Returns how many bursts were acknowledged although the journal did not have all of them. */
+    public int burstsSyncedInPlace() {
+        return burstsSyncedInPlace;
     }
 
     /** Makes topics start in shared files if there are more than this many. */
@@ -263,9 +306,11 @@ public final class Simulation {
     // ---- one step
 
     private void step() {
-        TopicModel topic = topics.get(random.nextInt(topics.size()));
+        TopicModel topic = anyTopic();
         int dice = random.nextInt(100);
-        if (dice < 34) {
+        if (dice < 8 && isCloudVolume) {
+            burst(topic);
+        } else if (dice < 34) {
             append(topic, 1);
         } else if (dice < 42) {
             append(topic, 2 + random.nextInt(6));
@@ -275,8 +320,10 @@ public final class Simulation {
             readNext(topic);
         } else if (dice < 61) {
             readBatch(topic);
-        } else if (dice < 66) {
+        } else if (dice < 65) {
             readAt(topic);
+        } else if (dice < 66) {
+            flipBit();
         } else if (dice < 71) {
             moveCursor(topic);
         } else if (dice < 78) {
@@ -365,27 +412,75 @@ public final class Simulation {
         }
     }
 
+    private record Flight(
+            TopicModel topic, List<byte[]> payloads, CompletableFuture<Long> answer) {}
+
     /** Several in flight at once; they complete in order. */
     private void appendAsync(TopicModel topic) {
-        record Flight(List<byte[]> payloads, CompletableFuture<Long> answer) {}
         var flights = new ArrayList<Flight>();
         // The log may fail in the background after an ack that is looked at later.
         boolean failedBefore = failed;
         for (int i = 1 + random.nextInt(8); i > 0; i--) {
-            List<byte[]> payloads = payloads(topic, 1 + random.nextInt(2));
-            List<ByteBuffer> buffers = payloads.stream().map(ByteBuffer::wrap).toList();
-            try {
-                CompletionStage<Long> answer =
-                        i % 2 == 0
-                                ? wal.appendBatchAsync(topic.name, buffers)
-                                : wal.tryAppendBatchAsync(topic.name, buffers, Instant.EPOCH)
-                                        .orElseGet(() -> wal.appendBatchAsync(topic.name, buffers));
-                flights.add(new Flight(payloads, answer.toCompletableFuture()));
-            } catch (WalException refused) {
-                flights.add(new Flight(payloads, CompletableFuture.failedFuture(refused)));
-            }
+            flights.add(send(topic, payloads(topic, 1 + random.nextInt(2)), i % 2 != 0));
         }
+        await(flights, failedBefore);
+    }
+
+    /**
+     * Fills a commit group with enough bytes for a sync in place, and adds small appends and a
+     * cursor move, which need the journal.
+     */
+    private void burst(TopicModel busiest) {
+        var flights = new ArrayList<Flight>();
+        boolean failedBefore = failed;
+        // The smaller ones fit into a shared log.
+        int size = random.nextBoolean() ? 15_000 : 50_000;
+        for (int bytes = 0; bytes < BURST_BYTES; bytes += size) {
+            TopicModel topic = size > 15_000 && random.nextInt(4) > 0 ? busiest : anyTopic();
+            flights.add(send(topic, List.of(topic.nextPayload(size)), false));
+        }
+        for (int i = random.nextInt(3); i > 0; i--) {
+            TopicModel topic = anyTopic();
+            flights.add(send(topic, payloads(topic, 1), false));
+        }
+        if (random.nextInt(4) == 0) {
+            complete("power cut during a burst");
+            disk.cutPowerAfter(random.nextInt(25));
+        }
+        moveCursor(busiest);
+        await(flights, failedBefore);
+        Flight large = flights.get(1);
+        if (!large.answer.isCompletedExceptionally() && !isInJournal(large.payloads.get(0))) {
+            burstsSyncedInPlace++;
+        }
+    }
+
+    private TopicModel anyTopic() {
+        return topics.get(random.nextInt(topics.size()));
+    }
+
+    private boolean isInJournal(byte[] payload) {
+        return disk.files(path -> LogPaths.isBelow(path, LogLayout.JOURNAL)).values().stream()
+                .anyMatch(bytes -> Payloads.isIn(bytes, payload));
+    }
+
+    private Flight send(TopicModel topic, List<byte[]> payloads, boolean triesAtOnce) {
+        List<ByteBuffer> buffers = payloads.stream().map(ByteBuffer::wrap).toList();
+        try {
+            CompletionStage<Long> answer =
+                    triesAtOnce
+                            ? wal.tryAppendBatchAsync(topic.name, buffers, Instant.EPOCH)
+                                    .orElseGet(() -> wal.appendBatchAsync(topic.name, buffers))
+                            : wal.appendBatchAsync(topic.name, buffers);
+            return new Flight(topic, payloads, answer.toCompletableFuture());
+        } catch (WalException refused) {
+            return new Flight(topic, payloads, CompletableFuture.failedFuture(refused));
+        }
+    }
+
+    private void await(List<Flight> flights, boolean failedBefore) {
         for (Flight flight : flights) {
+            TopicModel topic = flight.topic;
             try {
                 long first = flight.answer.join();
                 complete("async append to " + topic.name + " at " + first);
@@ -680,7 +775,7 @@ public final class Simulation {
         disk.leaveRoom(room);
         full = true;
         for (int i = random.nextInt(12); i > 0 && !disk.isOff(); i--) {
-            append(topics.get(random.nextInt(topics.size())), 1);
+            append(anyTopic(), 1);
             if (random.nextInt(3) == 0) {
                 readNext(topic);
                 moveCursor(topic);
@@ -708,35 +803,53 @@ public final class Simulation {
     }
 
     private boolean flipSomeBit() {
-        List<Map.Entry<Path, byte[]>> files = new ArrayList<>();
-        disk.files(path -> LogPaths.isBelow(path, "streams"))
-                .forEach(
-                        (path, bytes) -> {
-                            if (64 < bytes.length) {
-                                files.add(Map.entry(path, bytes));
-                            }
-                        });
-        if (files.isEmpty()) {
+        List<Path> paths = disk.sizes().keySet().stream().filter(this::mayRot).toList();
+        if (paths.isEmpty()) {
             return false;
         }
-        Map.Entry<Path, byte[]> file = files.get(random.nextInt(files.size()));
-        int owner = Payloads.ownerOf(file.getValue());
+        Path path = paths.get(random.nextInt(paths.size()));
+        byte[] bytes = disk.files(path::equals).get(path);
+        boolean isOfStream = LogPaths.isBelow(path, LogLayout.STREAMS);
+        int from = isOfStream ? FileHeader.BYTES : 0;
+        int used = bytes.length;
+        while (from < used && bytes[used - 1] == 0) {
+            used--;
+        }
+        if (used <= from || !noteRot(path, bytes)) {
+            return false;
+        }
+        if (random.nextBoolean()) {
+            from = Math.max(from, used - NEWEST_BYTES);
+        }
+        int at = from + random.nextInt(used - from);
+        int bit = random.nextInt(8);
+        complete("bit %d of byte %d of %s flips".formatted(bit, at, path));
+        flipped = path;
+        disk.flipBit(path, at * 8L + bit);
+        return true;
+    }
+
+    private boolean mayRot(Path file) {
+        // A torn sector and a flipped bit could take both copies of a record.
+        return LogPaths.isBelow(file, LogLayout.STREAMS)
+                || (keepsSectorsWhole && !file.endsWith(LogLayout.LOCK) && !worn.contains(file));
+    }
+
+    /** Tells the models whose entries a file holds; returns false if that is unknown. */
+    private boolean noteRot(Path file, byte[] bytes) {
+        if (Setting.DIR.equals(file.getParent())) {
+            // These files hold everything twice, so nothing may be lost.
+            return worn.add(file);
+        }
+        if (!LogPaths.isBelow(file, LogLayout.STREAMS) || isOfSharedLog(file)) {
+            topics.forEach(TopicModel::flipped);
+            return true;
+        }
+        int owner = Payloads.ownerOf(bytes);
         if (owner < 0 || topics.size() <= owner || topics.get(owner).presence != Presence.PRESENT) {
             return false;
         }
-        int used = file.getValue().length;
-        while (64 < used && file.getValue()[used - 1] == 0) {
-            used--;
-        }
-        int at = 64 + random.nextInt(Math.max(1, used - 64));
-        int bit = random.nextInt(8);
-        complete("bit %d of byte %d of %s flips".formatted(bit, at, file.getKey()));
-        if (isOfSharedLog(file.getKey())) {
-            topics.forEach(TopicModel::flipped);
-        } else {
-            topics.get(owner).flipped();
-        }
-        disk.flipBit(file.getKey(), at * 8L + bit);
+        topics.get(owner).flipped();
         return true;
     }
 
@@ -766,6 +879,10 @@ public final class Simulation {
                 allDurable();
                 topics.forEach(topic -> topic.cursors.values().forEach(CursorModel::closed));
                 disk.heal();
+                if (random.nextInt(3) == 0) {
+                    complete("power cut after the close");
+                    crashDisk(Crash.POWER);
+                }
                 open(Crash.NONE);
                 return;
             }
@@ -789,22 +906,22 @@ public final class Simulation {
             wal = null;
         }
         assertThat(disk.openPaths()).as("files open after close of a crashed log").isEmpty();
-        disk = next;
-        disk.anonymizeLocks();
+        disk = prepared(next);
         disk.heal();
     }
 
     private void open(Crash after) {
         Crash crash = after;
         boolean troubled = true;
-        var refusals = new StringBuilder();
+        boolean mayHaveFailed = failed || faulty;
         for (int attempt = 1; ; attempt++) {
             troubled = troubleOpening(attempt);
-            boolean opened = isOpened(troubled, refusals);
+            boolean opened = isOpened(troubled);
             disk.heal();
             if (opened && !disk.isOff()) {
                 break;
             }
+            mayHaveFailed = true;
             if (disk.isOff()) {
                 Crash again = random.nextBoolean() ? Crash.POWER : Crash.PROCESS;
                 crashDisk(again);
@@ -819,7 +936,53 @@ public final class Simulation {
         faulty = troubled;
         full = false;
         tellOpened(crash, wal.recovery());
-        new ReopenCheck(wal, crash, setting.eachIsDurable(), refusals.toString()).run(topics);
+        var how =
+                new Reopening(
+                        crash,
+                        setting.eachIsDurable(),
+                        hasNewLoss(),
+                        flipped != null && LogPaths.isBelow(flipped, LogLayout.JOURNAL),
+                        crash == Crash.POWER && !keepsSectorsWhole);
+        if (flipped == null && keepsSectorsWhole) {
+            requireNoFalseAlarm(how, mayHaveFailed);
+        }
+        new ReopenCheck(wal, how).run(topics);
+        flipped = null;
+        clearMarkSometimes();
+    }
+
+    private boolean hasNewLoss() {
+        Optional<LossMark.Loss> loss = SimulatedWal.lossMark(wal).loss();
+        long id = loss.map(LossMark.Loss::id).orElse(0L);
+        boolean isNew = id > lastLossId;
+        if (isNew) {
+            complete("marked: " + loss);
+            lastLossId = id;
+        } else if (unclearedLoss.isPresent()) {
+            assertThat(loss).as("a mark that nobody has cleared").isEqualTo(unclearedLoss);
+        }
+        unclearedLoss = loss;
+        return isNew;
+    }
+
+    /** No bit has flipped, and the disk has done nothing that it must not do. */
+    private void requireNoFalseAlarm(Reopening how, boolean mayHaveFailed) {
+        boolean mayBeMarked =
+                !setting.eachIsDurable() && (how.crash() == Crash.POWER || mayHaveFailed);
+        assertThat(how.isMarked() && !mayBeMarked)
+                .as("marked after %s: %s", how.crash(), wal.recovery())
+                .isFalse();
+        assertThat(wal.recovery().damages())
+                .as("damage that recovery has removed")
+                .noneMatch(damage -> damage.offset() < 0);
+    }
+
+    private void clearMarkSometimes() {
+        Optional<LossMark.Loss> loss = unclearedLoss;
+        if (loss.isPresent() && random.nextBoolean()) {
+            unclearedLoss = Optional.empty();
+            attempt("clear the mark", null, () -> SimulatedWal.lossMark(wal).clear(loss.get()));
+        }
     }
 
     /** Formatted only if it is read. */
@@ -828,7 +991,7 @@ public final class Simulation {
     }
 
     /** Opened, although the power may have gone under a thread in the background by now. */
-    private boolean isOpened(boolean troubled, StringBuilder refusals) {
+    private boolean isOpened(boolean troubled) {
         try {
             wal = opener.apply(setting.options(), disk);
             configureSharing();
@@ -840,7 +1003,6 @@ public final class Simulation {
             assertThat(troubled).as("opening: %s", refused.getMessage()).isTrue();
             assertThat(disk.openPaths()).as("files open after a refused opening").isEmpty();
             complete("opening failed: " + refused.getMessage());
-            refusals.append(refused.getMessage());
             return false;
         }
     }

@@ -131,18 +131,16 @@ final class TopicModel {
     /**
      * After a restart: the end that was found tells which unknown appends happened.
      *
-     * @param toldCut a rotten place may pass for one that a power cut took, where nothing says that
-     *     it was ever durable, as long as the log says that it cut there
+     * @param toldUnknownEnd whether the log has reported that damage hides the topic's end
      */
-    void reopened(Crash crash, long foundEnd, boolean toldCut) {
-        long floor = crash == Crash.POWER ? durableEnd : end();
+    void reopened(Reopening how, long foundEnd, boolean toldUnknownEnd) {
+        Crash crash = how.crash();
+        long promised = how.mayLoseUnsynced() ? durableEnd : end();
         for (List<byte[]> maybe : unknown) {
             confirm(maybe);
         }
         unknown.clear();
-        Long tail = !rotten ? null : boundaries.lower(floor);
-        long promised = tail == null ? floor : Math.min(floor, tail);
-        if (rotten && toldCut) {
+        if (rotten && (how.isMarked() || toldUnknownEnd)) {
             promised = start;
         }
         if (foundEnd < promised) {

@@ -67,6 +67,9 @@ public final class SimulatedDisk implements Disk {
     /** Only a crash of the process keeps it. */
     private long pageCacheId = 1;
 
+    private long forceNanos;
+    private volatile long busyNanos;
+
     private BiConsumer<DiskCall, Path> listener = (call, path) -> {};
 
     public SimulatedDisk(long seed) {
@@ -184,6 +187,19 @@ public final class SimulatedDisk implements Disk {
         sectorsTear = false;
     }
 
+    /**
+     * Makes each force take a millisecond, like that of a cloud volume, on which a log syncs large
+     * groups in place. The disk that a crash returns inherits this.
+     */
+    public synchronized void beCloudVolume() {
+        forceNanos = 1_000_000;
+    }
+
+    /** Returns the time that all forces have taken, which a log's runtime adds to its clock. */
+    public long busyNanos() {
+        return busyNanos;
+    }
+
     /** Some of what is not durable becomes so, as it may at any time. */
     public synchronized void writeBackSome(Random with) {
         double share = with.nextDouble();
@@ -203,6 +219,7 @@ public final class SimulatedDisk implements Disk {
         SimulatedDisk next = new SimulatedDisk(chance.nextLong(), turnOff().copy());
         next.capacityBytes = capacityBytes;
         next.pageCacheId = pageCacheId;
+        next.forceNanos = forceNanos;
         return next;
     }
 
@@ -234,6 +251,7 @@ public final class SimulatedDisk implements Disk {
         image.storeSome(cut, share, namesInOrder);
         SimulatedDisk next = new SimulatedDisk(cut.nextLong(), image.afterPowerCut());
         next.pageCacheId = pageCacheId + 1;
+        next.forceNanos = forceNanos;
         next.capacityBytes = capacityBytes;
         return next;
     }
@@ -545,7 +563,11 @@ public final class SimulatedDisk implements Disk {
             call(DiskCall.WRITE, path);
         } catch (DeviceException error) {
             // A short write: some of it got there.
-            contents.write(position, bytes, chance.nextInt(count + 1));
+            int written = chance.nextInt(count + 1);
+            if (!sectorsTear && written < count) {
+                written -= (int) Math.min(written, (position + written) % Contents.SECTOR_BYTES);
+            }
+            contents.write(position, bytes, written);
             throw error.turnsOff ? powerCut() : error;
         }
         int fits = fitting(contents, position, count);
@@ -582,6 +604,7 @@ public final class SimulatedDisk implements Disk {
             contents.forceInVain(chance, sectorsTear);
             throw error;
         }
+        busyNanos += forceNanos;
         how.accept(contents);
     }
 

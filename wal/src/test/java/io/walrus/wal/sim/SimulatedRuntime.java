@@ -8,25 +8,35 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Runs the engine's loops and pools as tasks of a single-threaded scheduler. */
 public final class SimulatedRuntime implements EngineRuntime {
 
     private final SimulatedWal.Tasks tasks;
+    private final LongSupplier diskNanos;
     private final SplittableRandom random;
 
     /** The number of nested calls that are running a loop's work while they wait for it. */
     private int waitingCalls;
 
     public SimulatedRuntime(SimulatedWal.Tasks tasks, long seed) {
+        this(tasks, () -> 0, seed);
+    }
+
+    /**
+     * @param diskNanos the time that the disk has taken, although it answers at once
+     */
+    public SimulatedRuntime(SimulatedWal.Tasks tasks, LongSupplier diskNanos, long seed) {
+        this.diskNanos = diskNanos;
         this.tasks = tasks;
         this.random = new SplittableRandom(seed);
     }
 
     @Override
     public long nanoTime() {
-        return tasks.nanoTime();
+        return tasks.nanoTime() + diskNanos.getAsLong();
     }
 
     @Override
