@@ -133,6 +133,10 @@ public enum HealthCode {
             Severity.RISK,
             "Node {node} has set aside entries of {N segment}, which the rest of the cluster does not have",
             "They may have been acknowledged, so export and then delete them with 'walrus node set-aside' at that node"),
+    REPLICAS_DIFFER(
+            Severity.RISK,
+            "On node {node}, the entries of {N segment} differ from the other replicas or the recorded digest, and no replica is known to be right",
+            "Start the nodes that are down and run 'walrus cluster scrub'; if that does not help, restore the topic or remove the segment with 'walrus topic trim'"),
     REPLICAS_DAMAGED(
             Severity.RISK,
             "Node {node} has damage in {N file} of segments or shared cursors",

@@ -3,6 +3,7 @@ package io.walrus.protocol;
 import io.walrus.protocol.Verb.Access;
 import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
+import io.walrus.protocol.internal.HashEntries;
 import io.walrus.protocol.internal.Lane;
 import io.walrus.protocol.internal.Order;
 import io.walrus.protocol.internal.RollSegment;
@@ -221,6 +222,24 @@ final class ReplicaVerbs {
                     "PRODS <topic> <segment>",
                     in -> new RecordCommand.Producers(in.name(), in.integer()),
                     (producers, out) -> out.number(producers.segment()));
+
+    static final VerbRow<HashEntries> HASH =
+            new VerbRow<>(
+                    HashEntries.class,
+                    Effect.NONE,
+                    Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.DIRECT),
+                    Access.NODES,
+                    ReplyForm.JSON,
+                    "HASH <topic> <segment> <generation> <from> <end>",
+                    in ->
+                            new HashEntries(
+                                    in.name(), in.integer(), in.number(), in.number(), in.number()),
+                    (it, out) ->
+                            out.number(it.segment())
+                                    .number(it.generation())
+                                    .number(it.from())
+                                    .number(it.end()));
 
     private ReplicaVerbs() {}
 }

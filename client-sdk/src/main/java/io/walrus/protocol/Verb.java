@@ -625,7 +625,11 @@ public enum Verb {
     /**
      * @hidden
      */
-    ROLLSEG(ReplicaVerbs.ROLLSEG);
+    ROLLSEG(ReplicaVerbs.ROLLSEG),
+    /**
+     * @hidden
+     */
+    HASH(ReplicaVerbs.HASH);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

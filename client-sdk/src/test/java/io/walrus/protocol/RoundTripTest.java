@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Wire.Collected;
+import io.walrus.protocol.internal.HashEntries;
 import io.walrus.protocol.internal.RollSegment;
 import java.util.List;
 import java.util.Map;
@@ -341,6 +342,8 @@ class RoundTripTest {
                         .as(KafkaCommand.KafkaGroup::new),
                 Combinators.combine(topic, segment).as(RecordCommand.Producers::new),
                 Combinators.combine(topic, segment).as(RollSegment::new),
+                Combinators.combine(topic, segment)
+                        .as((name, number) -> new HashEntries(name, number, 2, 3, 4)),
                 Combinators.combine(topic, segment, offset)
                         .as(
                                 (name, number, count) ->

@@ -65,6 +65,9 @@ final class Commands {
         if (command instanceof InternalCommands.GiveUpTail it) {
             return LossCommands.giveUpTail(state, it);
         }
+        if (command instanceof InternalCommands.RecordDigest it) {
+            return SegmentCommands.recordDigest(state, it);
+        }
         if (command instanceof RestoreCommand it) {
             return onRestore(state, it);
         }

@@ -9,6 +9,7 @@ import io.walrus.metadata.MetadataCommand.CompleteSeal;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataCommand.RollOver;
 import io.walrus.metadata.MetadataCommand.SealReplicated;
+import io.walrus.metadata.internal.InternalCommands;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -294,6 +295,20 @@ final class SegmentCommands {
                                         RefusalCode.STORE_MISMATCH,
                                         gone,
                                         state.node(gone.node())));
+    }
+
+    static Transition recordDigest(ClusterMetadata state, InternalCommands.RecordDigest command) {
+        SegmentId id = command.segment();
+        TopicMetadata topic = TopicCommands.topicWithId(state, id.topic(), command.topicId());
+        if (topic == null) {
+            return TopicCommands.gone(state, id.topic());
+        }
+        return topic.segment(id.number())
+                .filter(segment -> segment.state() == SegmentState.SEALED && segment.digest() == 0)
+                .filter(segment -> segment.generation() == command.generation())
+                .map(segment -> replaced(topic, segment.withDigest(command.digest())))
+                .map(next -> Commands.changed(state.withTopic(next)))
+                .orElseGet(() -> Commands.unchanged(state));
     }
 
     /** A repeated seal leaves the size that the first one recorded. */

@@ -733,6 +733,10 @@ public record SegmentMetadata(
         return edited(draft -> draft.identity = assigned);
     }
 
+    SegmentMetadata withDigest(long agreed) {
+        return edited(draft -> draft.digest = agreed);
+    }
+
     SegmentMetadata withEpoch(long newEpoch) {
         return edited(draft -> draft.epoch = newEpoch);
     }

@@ -3,6 +3,7 @@ package io.walrus.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.MetadataCommand.Placement;
+import io.walrus.metadata.internal.InternalCommands;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -99,6 +100,23 @@ final class LostHistoryTest {
     }
 
     @Test
+    void onlyTheFirstDigestOfASealedGenerationIsRecorded() {
+        upgrade();
+        long id = create("orders", 1);
+        apply(new InternalCommands.RecordDigest(FIRST, id, 0, 1));
+        apply(
+                new MetadataCommand.RollOver(
+                        FIRST, 1, "s1", 3, CursorPosition.START, Placement.single(1)));
+        apply(new InternalCommands.RecordDigest(FIRST, id, 1, 2));
+        apply(new InternalCommands.RecordDigest(FIRST, id, 0, 3));
+        apply(new InternalCommands.RecordDigest(FIRST, id, 0, 4));
+
+        SegmentMetadata sealed = state.segment(FIRST).orElseThrow();
+        assertThat(sealed.digest()).isEqualTo(3);
+        assertThat(sealed.withCompacted(new Compacted(1, 2, 0, sealed.parts())).digest()).isZero();
+    }
+
+    @Test
     void formatsStayTheSame() throws IOException {
         upgrade();
         long gone = create("gone", 1);
@@ -117,6 +135,7 @@ final class LostHistoryTest {
                 state,
                 List.of(
                         new MetadataCommand.DeleteTopic("gone", gone),
+                        new InternalCommands.RecordDigest(FIRST, id, 0, -42),
                         new CompactionCommand.BeginCompaction("orders", id, 1)));
     }
 

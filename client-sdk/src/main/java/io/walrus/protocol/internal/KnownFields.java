@@ -17,6 +17,9 @@ public final class KnownFields {
     /** Selects a copy that a node has moved aside, by the number that ASIDE has listed. */
     public static final Field<Long> SET_ASIDE_COPY = declare(Field.number("copy"));
 
+    /** The identity that the sender knows for the segment that its request names. */
+    public static final Field<Long> SEGMENT_IDENTITY = declare(Field.number("node.identity"));
+
     private KnownFields() {}
 
     static <T> Field<T> declare(Field<T> field) {

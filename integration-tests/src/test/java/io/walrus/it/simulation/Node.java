@@ -78,6 +78,7 @@ final class Node {
     private long requests;
     private Set<Verb> unknownToPeers = Set.of();
     private final Map<Verb, Integer> peerRequests = new EnumMap<>(Verb.class);
+    private final Map<Verb, Command> lastPeerRequests = new EnumMap<>(Verb.class);
     private final Map<Verb, ErrorCode> peerRefusals = new EnumMap<>(Verb.class);
     private final Map<Verb, List<Runnable>> heldReplies = new EnumMap<>(Verb.class);
     private @Nullable DataPlaneWiring plane;
@@ -332,6 +333,7 @@ final class Node {
         Consumer<Reply> watched = isPeer ? answer : health().watch(command, answer);
         if (isPeer) {
             peerRequests.merge(command.verb(), 1, Integer::sum);
+            lastPeerRequests.put(command.verb(), command);
             cluster.batches.sentByPeer(command);
             if (unknownToPeers.contains(command.verb())) {
                 answer.accept(new Reply.Err(ErrorCode.NO_COMMAND, "no such command"));
@@ -413,6 +415,10 @@ final class Node {
     /** How many requests with these verbs other nodes have sent to this run. */
     int peerRequests(Verb... verbs) {
         return Arrays.stream(verbs).mapToInt(verb -> peerRequests.getOrDefault(verb, 0)).sum();
+    }
+
+    Command lastPeerRequest(Verb verb) {
+        return Objects.requireNonNull(lastPeerRequests.get(verb), "no node has sent this verb");
     }
 
     /** A request that was received before that time and is still not answered. */

@@ -6,9 +6,11 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.OperationsCommand;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
+import io.walrus.node.storage.SetAsideCopies;
 import io.walrus.node.storage.format.StoredSegment;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The promises of rebalancing. Each check returns how it was broken, if it was. */
 final class ReplicaChecks {
@@ -74,5 +76,35 @@ final class ReplicaChecks {
 
     private static MetadataCommand unwrapped(MetadataCommand command) {
         return command instanceof InGeneration compacted ? compacted.change() : command;
+    }
+
+    /**
+     * NothingVanishesSilently has no false alarms: while the cluster's history is intact, no node
+     * sets a copy aside as unaccounted for, or finds that it differs. This keeps checking until the
+     * run ends.
+     */
+    static void forbidFalseAlarms(Cluster cluster) {
+        for (Node node : cluster.serving()) {
+            List<StoredSegment> reported =
+                    Stream.concat(
+                                    node.store().setAside().list(node.member().view()).stream()
+                                            .filter(copy -> !copy.isAccepted())
+                                            .map(SetAsideCopies.Copy::segment),
+                                    node
+                                            .plane()
+                                            .observed()
+                                            .replication()
+                                            .comparison()
+                                            .unresolved()
+                                            .stream())
+                            .toList();
+            if (!reported.isEmpty()) {
+                cluster.time.fail(
+                        "NothingVanishesSilently: node %d has set aside %s, or finds it different"
+                                .formatted(node.id(), reported));
+                return;
+            }
+        }
+        cluster.time.afterMillis(250, () -> forbidFalseAlarms(cluster));
     }
 }

@@ -3,31 +3,27 @@ package io.walrus.it.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.RestoreCommand;
-import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.node.segment.replica.RestoredSegments;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
-import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.LossCommand;
 import io.walrus.protocol.RecordCommand;
-import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.SetAsideRequest;
-import io.walrus.protocol.TopicRecord;
-import io.walrus.wal.Backend;
+import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.KnownFields;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,18 +33,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The metadata or a majority forgets what it had confirmed, and nothing shows that. A node that
  * still has the entries must neither erase them nor serve them in place of later ones.
  */
-// Each test sets the fields through run.
-@SuppressWarnings("NullAway.Init")
-final class ScriptedLostHistoryTest {
-    private static final String TOPIC = Script.TOPIC;
+final class ScriptedLostHistoryTest extends LostHistoryScript {
     private static final String LOST = "lost";
-
-    /** Long enough for a node to have swept its log. */
-    private static final int SETTLE_MILLIS = 6_000;
-
-    private final Timeline time = new Timeline(1, Optional.empty());
-    private Cluster cluster;
-    private Clients clients;
 
     @Test
     void topicThatTheMetadataHasForgottenIsKeptUntilAnOperatorDeletesIt() {
@@ -319,52 +305,48 @@ final class ScriptedLostHistoryTest {
                 });
     }
 
-    private void run(Runnable steps) {
-        run(FeatureLevel.INTEGRITY, steps);
-    }
+    /** A node that keeps running on the lost history sends the identity that it knows. */
+    @Test
+    void requestForAnotherSegmentWithTheSameNumberAndEpochIsRefused() {
+        run(
+                () -> {
+                    put(TOPIC, "first");
+                    SegmentMetadata open = topic().lastSegment();
+                    Node follower = node(open.replicas().get(1));
+                    put(TOPIC, "second");
+                    assertThat(
+                                    Fields.of(follower.lastPeerRequest(Verb.STORE))
+                                            .get(KnownFields.SEGMENT_IDENTITY))
+                            .contains(open.identity());
 
-    private void run(int level, Runnable steps) {
-        Script.run(
-                time,
-                () ->
-                        new Script(
-                                time,
-                                3,
-                                Backend.MAPPED,
-                                Setup.Rewriting.AS_IN_PRODUCTION,
-                                fresh -> fresh.consensus.useFeatureLevel(level)),
-                script -> {
-                    cluster = script.cluster;
-                    clients = script.clients;
-                    steps.run();
+                    Buffer entry =
+                            Buffer.buffer()
+                                    .appendLong(1)
+                                    .appendByte((byte) 0)
+                                    .appendString("foreign");
+                    for (Command.OnTopic request :
+                            List.of(
+                                    new Command.Store(TOPIC, 1, open.epoch(), 2, List.of(entry)),
+                                    new Command.Raw(TOPIC, 1, 0, 100))) {
+                        assertThat(askAsPeer(follower, request, open.identity() + 1))
+                                .isInstanceOf(Reply.Err.class);
+                        assertThat(follower.store().replicas().count(StoredSegment.of(topic(), 1)))
+                                .isEqualTo(2);
+                    }
+                    assertThat(
+                                    askAsPeer(
+                                            follower,
+                                            new Command.Raw(TOPIC, 1, 0, 100),
+                                            open.identity()))
+                            .isInstanceOf(Reply.Batch.class);
                 });
     }
 
-    /**
-     * Stops all nodes, and has the metadata continue from an earlier state. Their logs keep
-     * everything.
-     */
-    private void goBack(ClusterMetadata earlier) {
-        cluster.machines.forEach(Machine::kill);
-        cluster = cluster.copy(earlier);
-        clients = new Clients(cluster);
-    }
-
-    private void goBackWithoutNode1(ClusterMetadata earlier) {
-        goBack(earlier);
-        startNodes2And3();
-    }
-
-    private void startNodes2And3() {
-        Stream.of(2, 3).map(cluster::machine).forEach(Machine::start);
-        await(() -> cluster.serving().size() == 2);
-        time.runFor(3_000);
-    }
-
-    private void restart(int id) {
-        cluster.machine(id).kill();
-        cluster.machine(id).start();
-        time.runFor(SETTLE_MILLIS);
+    private Reply askAsPeer(Node node, Command.OnTopic request, long identity) {
+        Promise<Reply> reply = Promise.promise();
+        Command command = Fields.NONE.with(KnownFields.SEGMENT_IDENTITY, identity).on(request);
+        node.process().run(() -> node.serve(command, true, reply::complete));
+        return clients.await(reply.future());
     }
 
     private void createWithId(long id, Integer... replicas) {
@@ -377,90 +359,16 @@ final class ScriptedLostHistoryTest {
         assertThat(state().topic(LOST).orElseThrow().id()).isEqualTo(id);
     }
 
-    private void propose(MetadataCommand command) {
-        assertThat(
-                        clients.await(Future.fromCompletionStage(node(2).member().propose(command)))
-                                .isApplied())
-                .isTrue();
-    }
-
-    private void compact() {
-        roll();
-        clients.insist(
-                new ConfigCommand(
-                        TOPIC,
-                        Map.of("cleanup.policy", "compact", "max.compaction.lag.ms", "1000")));
-        await(() -> topic().firstSegment().generation() > 0);
-    }
-
-    private void put(String topic, String... values) {
-        for (String value : values) {
-            clients.insist(new Command.Append(topic, Buffer.buffer(value)));
-        }
-        time.runFor(200);
-    }
-
-    private void putRecords(String key, String value, String otherKey, String otherValue) {
-        List<Buffer> records =
-                Stream.of(TopicRecord.of(key, value), TopicRecord.of(otherKey, otherValue))
-                        .map(RecordFormat::encode)
-                        .toList();
-        clients.insist(new RecordCommand.Append(TOPIC, 0, 0, 0, records));
-        time.runFor(200);
-    }
-
-    private String get(String topic) {
-        return ((Reply.OkPayload) clients.insist(new Command.Get(topic))).payload().toString();
-    }
-
-    private void roll() {
-        clients.insist(new Command.Roll(TOPIC));
-        time.runFor(200);
-    }
-
-    /** Sealed segments are read from each node's own copy. */
-    private void assertAllNodesRead(String topic, String... values) {
-        clients.insist(new Command.Roll(topic));
-        new Convergence(cluster).await();
-        cluster.machines.forEach(
-                machine -> assertThat(read(topic, machine)).containsExactly(values));
-    }
-
     private void assertAllNodesHaveNo(String value) {
         new Convergence(cluster).await();
         cluster.machines.forEach(machine -> assertThat(read(TOPIC, machine)).doesNotContain(value));
-    }
-
-    private List<String> read(String topic, Machine through) {
-        return new TopicClients(clients, topic)
-                .readAll(through).stream().map(entry -> entry.value()).toList();
-    }
-
-    private boolean reportsSetAsideEntries() {
-        return node(3).health().verdict().has(HealthCode.ENTRIES_SET_ASIDE);
-    }
-
-    private SetAsideEntries setAside(int id) {
-        return new SetAsideEntries(clients, cluster.machine(id));
     }
 
     private Stream<String> streams(int id) {
         return node(id).streams().stream();
     }
 
-    private Node node(int id) {
-        return cluster.machine(id).running().orElseThrow();
-    }
-
-    private ClusterMetadata state() {
-        return cluster.consensus.state();
-    }
-
-    private TopicMetadata topic() {
-        return state().topic(TOPIC).orElseThrow();
-    }
-
-    private void await(BooleanSupplier condition) {
-        assertThat(time.runUntil(condition, 90_000)).isTrue();
+    private String get(String topic) {
+        return ((Reply.OkPayload) clients.insist(new Command.Get(topic))).payload().toString();
     }
 }

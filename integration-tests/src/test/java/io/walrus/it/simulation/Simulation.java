@@ -172,6 +172,7 @@ final class Simulation {
         }
         cluster.start();
         new Convergence(cluster).await();
+        ReplicaChecks.forbidFalseAlarms(cluster);
         boolean needsNewest = features.needsStore() || features.has(Feature.COMPACTION);
         if (needsNewest || time.chance(0.5)) {
             int level =

@@ -6,17 +6,25 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.engine.DamageRecord;
 import io.walrus.node.storage.engine.HeldStreams;
+import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.engine.StorageFailures;
+import io.walrus.node.storage.format.EntryHashes;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackedSegments;
+import io.walrus.node.storage.packed.StoredLog;
+import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * What a scrub needs from the log: it verifies segments piece by piece, and keeps the scrub's
- * progress across restarts. The methods block, and one storage worker calls them at a time.
+ * progress across restarts. The methods block, and one storage worker calls them at a time. Only
+ * {@link #hash} is thread-safe.
  */
 public final class ScrubStore {
 
@@ -43,6 +51,11 @@ public final class ScrubStore {
 
     private static final int SAVES_MAX = 128;
 
+    private static final int HASHED_BYTES_MAX = 256 << 10;
+
+    /** What an entry costs to hash however small it is. */
+    private static final int ENTRY_BYTES_MIN = 32;
+
     /** A file that never opens must not stop all scrubs. A lack of descriptors does not count. */
     private static final int FAILED_OPENS_MAX = 30;
 
@@ -55,6 +68,12 @@ public final class ScrubStore {
     private boolean isDamaged;
 
     private int failedOpens;
+
+    /**
+     * The copies whose damage was found by {@link #hash}, and may be repaired before a pass sees
+     * it.
+     */
+    private final Set<StoredSegment> damagedAtHashing = ConcurrentHashMap.newKeySet();
 
     ScrubStore(Wal wal, PackedSegments packed, ReplicaStore replicas) {
         this.wal = wal;
@@ -107,6 +126,54 @@ public final class ScrubStore {
             replicas.foundDamage(segment, DamageRecord.UNKNOWN_OFFSET);
             return Piece.DAMAGED;
         }
+    }
+
+    /**
+     * Hashes the first entries of {@code [from, end)} in whichever form the segment has here, and
+     * reports damage as a read does.
+     *
+     * @throws SegmentStateException if the copy ends before {@code from}
+     */
+    public EntryHashes hash(StoredSegment segment, long from, long end) {
+        var hashes =
+                new EntryVisitor() {
+                    long sum;
+                    long bytes;
+
+                    @Override
+                    public boolean visit(long offset, long appendedMillis, ByteBuffer stored) {
+                        sum += offset < end ? EntryHashes.of(offset, stored) : 0;
+                        bytes += Math.max(ENTRY_BYTES_MIN, stored.remaining());
+                        return offset + 1 < end && bytes < HASHED_BYTES_MAX;
+                    }
+                };
+        long next = Math.min(end, visit(segment, from, hashes));
+        if (next <= from) {
+            throw new SegmentStateException(
+                    "expected entry %d of %s on this node, found none".formatted(from, segment));
+        }
+        return new EntryHashes(hashes.sum, next);
+    }
+
+    private long visit(StoredSegment segment, long from, EntryVisitor visitor) {
+        boolean wasDamaged = replicas.isDamaged(segment);
+        try {
+            return replicas.read(
+                    segment, from, () -> new StoredLog(wal, packed).visit(segment, from, visitor));
+        } catch (WalException refused) {
+            if (StorageFailures.isDamage(refused) && !wasDamaged) {
+                damagedAtHashing.add(segment);
+            }
+            throw refused;
+        }
+    }
+
+    /**
+     * The copies in which a comparison has found damage. The scrub removes those that it has
+     * counted.
+     */
+    public Set<StoredSegment> damagedAtHashing() {
+        return damagedAtHashing;
     }
 
     /** Returns the progress that was last saved before the log opened. This does not block. */

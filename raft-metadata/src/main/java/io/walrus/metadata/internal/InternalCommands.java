@@ -35,6 +35,27 @@ public final class InternalCommands {
         }
     }
 
+    /**
+     * Records the digest of a sealed segment's entries, on which its replicas have agreed. The
+     * first digest of a generation stays, and one for another generation changes nothing.
+     */
+    public record RecordDigest(SegmentId segment, long topicId, long generation, long digest)
+            implements MetadataCommand.Internal {
+        public RecordDigest {
+            Objects.requireNonNull(segment, "segment");
+        }
+
+        @Override
+        public Optional<String> about() {
+            return Optional.of(segment.topic());
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.INTEGRITY;
+        }
+    }
+
     private InternalCommands() {}
 
     /** Returns the records that the codec has to know. */

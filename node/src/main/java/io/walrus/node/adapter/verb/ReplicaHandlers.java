@@ -14,8 +14,12 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.HashEntries;
+import io.walrus.protocol.internal.KnownFields;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Answers the verbs between the replicas of a segment. Their senders retry them. */
 public final class ReplicaHandlers implements VerbTable.Feature {
@@ -39,6 +43,7 @@ public final class ReplicaHandlers implements VerbTable.Feature {
         verbs.routed(GenerationCommand.Copy.class, this::copyGeneration);
         verbs.routed(GenerationCommand.Blocks.class, this::blocks);
         verbs.routed(Command.Raw.class, this::raw);
+        verbs.routed(HashEntries.class, this::hash);
         verbs.routed(RecordCommand.Producers.class, this::producers);
     }
 
@@ -46,7 +51,8 @@ public final class ReplicaHandlers implements VerbTable.Feature {
         StoredSegment held = segment(topic, store.segment());
         answer(
                 call,
-                replicas.store(held, store.epoch(), store.offset(), store.entries()),
+                held,
+                () -> replicas.store(held, store.epoch(), store.offset(), store.entries()),
                 count -> new Reply.Place(store.segment(), count));
         if (waiters.isAwaited(Waiters.Event.WORK, store.topic())) {
             watches.watch(
@@ -58,42 +64,77 @@ public final class ReplicaHandlers implements VerbTable.Feature {
     }
 
     private void moveCursor(TopicMetadata topic, Command.StoreCursor move, Call<Reply> call) {
+        StoredSegment held = segment(topic, move.segment());
         var place = new CursorPosition(move.cursorSegment(), move.cursorOffset());
-        confirm(call, replicas.moveCursor(segment(topic, move.segment()), move.epoch(), place));
+        answer(
+                call,
+                held,
+                () -> replicas.moveCursor(held, move.epoch(), place),
+                moved -> Reply.ok());
     }
 
     private void fence(TopicMetadata topic, Command.Fence fence, Call<Reply> call) {
+        StoredSegment held = segment(topic, fence.segment());
         answer(
                 call,
-                replicas.fence(segment(topic, fence.segment()), fence.epoch()),
+                held,
+                () -> replicas.fence(held, fence.epoch()),
                 fenced -> ReplyCodecs.json(fenced.toJson()));
     }
 
     private void copy(TopicMetadata topic, Command.Copy copy, Call<Reply> call) {
-        confirm(call, replicas.copy(segment(topic, copy.segment()), copy.count(), copy.node()));
+        StoredSegment held = segment(topic, copy.segment());
+        answer(
+                call,
+                held,
+                () -> replicas.copy(held, copy.count(), copy.node()),
+                copied -> Reply.ok());
     }
 
     private void copyGeneration(
             TopicMetadata topic, GenerationCommand.Copy copy, Call<Reply> call) {
         StoredSegment held = segment(topic, copy.segment()).withGeneration(copy.generation());
-        confirm(call, replicas.copy(held, copy.count(), copy.node()));
+        answer(
+                call,
+                held,
+                () -> replicas.copy(held, copy.count(), copy.node()),
+                copied -> Reply.ok());
     }
 
     private void blocks(TopicMetadata topic, GenerationCommand.Blocks read, Call<Reply> call) {
         StoredSegment held = segment(topic, read.segment()).withGeneration(read.generation());
         boolean hasZstd = read.codec() == GenerationCommand.Blocks.ZSTD;
-        answer(call, replicas.blocks(held, read.block(), hasZstd), batchOf(read.segment()));
+        answer(
+                call,
+                held,
+                () -> replicas.blocks(held, read.block(), hasZstd),
+                batchOf(read.segment()));
     }
 
     private void raw(TopicMetadata topic, Command.Raw read, Call<Reply> call) {
         int number = read.segment();
-        answer(call, replicas.raw(topic, number, read.offset(), read.maxBytes()), batchOf(number));
+        answer(
+                call,
+                segment(topic, number),
+                () -> replicas.raw(topic, number, read.offset(), read.maxBytes()),
+                batchOf(number));
+    }
+
+    private void hash(TopicMetadata topic, HashEntries asked, Call<Reply> call) {
+        StoredSegment held = segment(topic, asked.segment()).withGeneration(asked.generation());
+        answer(
+                call,
+                held,
+                () -> replicas.hash(held, asked.from(), asked.end()),
+                ReplyCodecs::report);
     }
 
     private void producers(TopicMetadata topic, RecordCommand.Producers asked, Call<Reply> call) {
+        StoredSegment held = segment(topic, asked.segment());
         answer(
                 call,
-                replicas.producers(segment(topic, asked.segment())),
+                held,
+                () -> replicas.producers(held),
                 bytes -> new Reply.OkPayload(Buffer.buffer(bytes)));
     }
 
@@ -109,13 +150,13 @@ public final class ReplicaHandlers implements VerbTable.Feature {
                         : new Reply.Batch(segment, chunk.end(), chunk.items());
     }
 
-    private static void confirm(Call<Reply> call, CompletionStage<?> change) {
-        answer(call, change, done -> Reply.ok());
-    }
-
     /** Answers at once, also with a refusal that would otherwise be retried here. */
-    private static <T> void answer(
-            Call<Reply> call, CompletionStage<T> result, Function<T, Reply> encoder) {
-        call.finishWith(result.thenApply(encoder));
+    private <T> void answer(
+            Call<Reply> call,
+            StoredSegment segment,
+            Supplier<CompletionStage<T>> request,
+            Function<T, Reply> encoder) {
+        Optional<Long> identity = call.fields().get(KnownFields.SEGMENT_IDENTITY);
+        call.finishWith(replicas.ifSame(segment, identity, request).thenApply(encoder));
     }
 }

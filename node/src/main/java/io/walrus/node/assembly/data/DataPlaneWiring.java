@@ -307,7 +307,15 @@ public final class DataPlaneWiring {
                         memory.budget(NodeMemory.Use.BACKGROUND),
                         scheduler);
         var objectScrub = new ObjectScrub(tieringNode, scrubbing.bytesPerSecond());
-        var scrubber = new Scrubber(self, metadata, store, load, objectScrub, scrubbing);
+        var scrubber =
+                new Scrubber(
+                        self,
+                        metadata,
+                        store,
+                        load,
+                        replication.comparison(),
+                        objectScrub,
+                        scrubbing);
         var deletions =
                 new DeletionQueue(
                         store,

@@ -43,6 +43,13 @@ public final class LocalFaults {
         add(faults, HealthCode.ENTRIES_UNREADABLE, node, only(damage, true));
         add(faults, HealthCode.REPLICAS_DAMAGED, node, only(damage, false));
         add(faults, HealthCode.ENTRIES_SET_ASIDE, node, setAside(view, store));
+        add(
+                faults,
+                HealthCode.REPLICAS_DIFFER,
+                node,
+                plane.replication().comparison().unresolved().stream()
+                        .map(LocalFaults::failureOf)
+                        .toList());
         store.failingWork().current().stream()
                 .limit(1)
                 .forEach(first -> faults.add(ofJob(node, first)));
@@ -214,8 +221,12 @@ public final class LocalFaults {
         return store.setAside().list(view).stream()
                 .filter(copy -> !copy.isAccepted())
                 .map(SetAsideCopies.Copy::segment)
-                .map(segment -> new TopicFailure(segment.topic().name(), segment.toString(), false))
+                .map(LocalFaults::failureOf)
                 .toList();
+    }
+
+    private static TopicFailure failureOf(StoredSegment segment) {
+        return new TopicFailure(segment.topic().name(), segment.toString(), false);
     }
 
     /** Damage to a copy that the cluster does not count on is harmless. */

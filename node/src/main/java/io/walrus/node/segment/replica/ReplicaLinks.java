@@ -15,6 +15,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.segment.replica.ReplicaRequests.Chunk;
 import io.walrus.node.storage.copy.ReplicaStore;
+import io.walrus.node.storage.format.EntryHashes;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Scheduler;
@@ -23,7 +24,12 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.HashEntries;
+import io.walrus.protocol.internal.KnownFields;
 import io.walrus.protocol.internal.RollSegment;
+import io.walrus.report.ReportJson;
+import io.walrus.text.JsonText;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +54,8 @@ final class ReplicaLinks {
         CompletionStage<Void> copy(StoredSegment segment, long count, int source);
 
         CompletionStage<Chunk> blocks(StoredSegment segment, long first, boolean hasZstd);
+
+        CompletionStage<EntryHashes> hash(StoredSegment segment, long from, long end);
     }
 
     private final int self;
@@ -78,12 +86,16 @@ final class ReplicaLinks {
 
     /** Returns the line on which a follower gets the entries of an open segment. */
     ReplicaSender.Line lineTo(int node, StoredSegment segment, long epoch, ReplicaStore log) {
+        Fields identity = identityOf(segment);
         return new ReplicaSender.Line() {
             @Override
             public CompletionStage<Reply> send(long offset, List<Buffer> entries) {
                 String topic = segment.topic().name();
                 return replicate(
-                        node, new Command.Store(topic, segment.number(), epoch, offset, entries));
+                        node,
+                        identity.on(
+                                new Command.Store(
+                                        topic, segment.number(), epoch, offset, entries)));
             }
 
             @Override
@@ -103,7 +115,14 @@ final class ReplicaLinks {
         var request =
                 new Command.StoreCursor(
                         segment.topic().name(), segment.number(), epoch, to.segment(), to.offset());
-        return unlessRefused(node, replicate(node, request));
+        return unlessRefused(node, replicate(node, identityOf(segment).on(request)));
+    }
+
+    private Fields identityOf(StoredSegment segment) {
+        long identity = segment.identityIn(metadata.view());
+        return identity == 0
+                ? Fields.NONE
+                : Fields.NONE.with(KnownFields.SEGMENT_IDENTITY, identity);
     }
 
     /**
@@ -121,7 +140,7 @@ final class ReplicaLinks {
      * RefusedException} that names the node if the reply is an error, or if none came.
      */
     private CompletionStage<Reply> ask(int node, StoredSegment segment, Command.OnTopic command) {
-        var pinned = new PinnedCommand(segment.topic().id(), 0, command);
+        var pinned = new PinnedCommand(segment.topic().id(), 0, identityOf(segment).on(command));
         return unlessRefused(node, to(node, pinned, unordered, () -> {}));
     }
 
@@ -177,6 +196,22 @@ final class ReplicaLinks {
                 new GenerationCommand.Blocks(
                         topic, segment.number(), segment.generation(), first, codec);
         return ask(node, segment, request).thenApply(ReplicaLinks::chunkIn);
+    }
+
+    /** Has a replica hash the first entries of {@code [from, end)} in its own copy. */
+    CompletionStage<EntryHashes> hash(int node, StoredSegment segment, long from, long end) {
+        if (node == self) {
+            return askHere(segment, () -> here.hash(segment, from, end));
+        }
+        var request =
+                new HashEntries(
+                        segment.topic().name(), segment.number(), segment.generation(), from, end);
+        return ask(node, segment, request)
+                .thenApply(
+                        reply ->
+                                ReportJson.read(
+                                        JsonText.parseObject(((Reply.Json) reply).text()),
+                                        EntryHashes.class));
     }
 
     /** Reads entries from another node. */

@@ -1,6 +1,7 @@
 package io.walrus.node.segment.replica;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.Replica;
@@ -15,6 +16,7 @@ import io.walrus.node.segment.RefusedException;
 import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.ReplicaStore;
+import io.walrus.node.storage.format.EntryHashes;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Scheduler;
@@ -84,6 +86,27 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
         this.store = store;
         this.copier = copier;
         this.catchUps = new SharedRounds<>(metadata::catchUp);
+    }
+
+    /**
+     * Runs a request only if its sender means the same segment as this node. The two differ if one
+     * of them still runs on a history that the metadata has lost, or merely if an unused segment
+     * has moved.
+     *
+     * @param identity empty if the segment has none, or the sender runs an earlier release
+     */
+    public <T> CompletionStage<T> ifSame(
+            StoredSegment segment, Optional<Long> identity, Supplier<CompletionStage<T>> request) {
+        if (identity.isEmpty()) {
+            return request.get();
+        }
+        Supplier<Boolean> isSame =
+                () -> {
+                    ClusterMetadata view = metadata.view();
+                    return segment.identityIn(view) == identity.get()
+                            || RemovedSegments.isObsolete(segment, view);
+                };
+        return ifKnown(segment, isSame, same -> request.get(), metadata::catchUp);
     }
 
     /** Returns the number of entries that this replica has stored in a row. */
@@ -256,6 +279,17 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
     @Override
     public CompletionStage<Chunk> blocks(StoredSegment segment, long first, boolean hasZstd) {
         return ifGeneration(segment, held -> readBlocks(held, first, hasZstd));
+    }
+
+    @Override
+    public CompletionStage<EntryHashes> hash(StoredSegment segment, long from, long end) {
+        return ifSegment(
+                segment,
+                known ->
+                        from < end
+                                && end <= known.count().orElse(0)
+                                && known.isAt(self.nodeId(), self.storeId()),
+                held -> store.onWorker(() -> store.scrubs().hash(held, from, end)));
     }
 
     /** Also accepts a generation that is not published yet. */

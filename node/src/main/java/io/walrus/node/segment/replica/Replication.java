@@ -52,6 +52,7 @@ public final class Replication implements Replicas, MaintainedPart {
     private final ReplicaRequests requests;
     private final ReplicaRepair repair;
     private final DamagedReplicas damaged;
+    private final ReplicaComparison comparison;
     private final UnsureReplicas unsure;
     private final Decommission decommission;
     private final Map<StoredSegment, ReplicaSet> open = new ConcurrentHashMap<>();
@@ -96,6 +97,7 @@ public final class Replication implements Replicas, MaintainedPart {
         var spares = new SpareCopies(metadata, links, liveNodes, stalls);
         this.damaged = new DamagedReplicas(self, metadata, store, copier, spares, stalls);
         this.unsure = new UnsureReplicas(self, metadata, store, this::askToRoll, liveNodes);
+        this.comparison = new ReplicaComparison(self, metadata, store, links, damaged::replace);
         this.decommission = new Decommission(self, metadata, spares);
         links.answerHere(requests);
     }
@@ -211,6 +213,11 @@ public final class Replication implements Replicas, MaintainedPart {
                 .node(leader)
                 .map(node -> peers.roll(node, topic.name(), topic.id()))
                 .orElseGet(() -> CompletableFuture.completedStage(false));
+    }
+
+    /** Compares the replicas of this node with the others. */
+    public ReplicaComparison comparison() {
+        return comparison;
     }
 
     /** Answers what other nodes ask about the replicas here. */

@@ -85,6 +85,12 @@ record ScrubPass(
                 piece.isDamaged() ? segment.toString() : lastDamaged);
     }
 
+    /** Returns the pass with one more finding, which a comparison of replicas has made. */
+    ScrubPass withFinding(String segment) {
+        return new ScrubPass(
+                topicIdMax, place, segments, totalSegments, bytes, damagedSegments + 1, segment);
+    }
+
     ScrubReport.Pass report(long ageMillis, boolean isFinished) {
         long total = isFinished ? segments : Math.max(segments, totalSegments);
         return new ScrubReport.Pass(

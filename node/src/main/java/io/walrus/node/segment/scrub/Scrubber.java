@@ -6,6 +6,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.segment.Refusals;
+import io.walrus.node.segment.replica.ReplicaComparison;
 import io.walrus.node.segment.tiering.ObjectScrub;
 import io.walrus.node.storage.ScrubStore.Piece;
 import io.walrus.node.storage.SegmentStore;
@@ -16,6 +17,7 @@ import io.walrus.node.task.FailureLog;
 import io.walrus.node.task.JobOutcomes;
 import io.walrus.node.task.JobRunner;
 import io.walrus.node.task.Pace;
+import io.walrus.node.task.PendingSets;
 import io.walrus.report.ScrubReport;
 import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
@@ -23,14 +25,17 @@ import io.walrus.wal.WalException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Periodically verifies every segment of which this node is a replica, at a limited rate. Damage is
- * then repaired as if a reader had found it. Each pass also starts the {@link ObjectScrub}, and
- * saves its progress.
+ * then repaired as if a reader had found it. A sealed segment that is intact is also {@linkplain
+ * ReplicaComparison compared} with its digest or its other replicas. Each pass also starts the
+ * {@link ObjectScrub}, and saves its progress.
  *
  * <p>Any thread may call; nothing blocks. The steps run on one storage worker at a time, and own
  * the fields that are not thread-safe.
@@ -46,6 +51,14 @@ public final class Scrubber extends JobRunner {
             long damagedObjects) {
 
         public static final Totals NONE = new Totals(0, false, 0, 0, 0);
+    }
+
+    /**
+     * @param bytes the amount to charge
+     * @param verified the segment that the step has finished without finding damage
+     */
+    private record Step(long bytes, Optional<StoredSegment> verified) {
+        static final Step NONE = new Step(0, Optional.empty());
     }
 
     private static final System.Logger LOG = System.getLogger(Scrubber.class.getName());
@@ -65,6 +78,7 @@ public final class Scrubber extends JobRunner {
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
+    private final ReplicaComparison comparison;
     private final ObjectScrub objects;
     private final long intervalMillis;
     private final Pace pace;
@@ -87,6 +101,7 @@ public final class Scrubber extends JobRunner {
             MetadataService metadata,
             SegmentStore store,
             AppendLoad load,
+            ReplicaComparison comparison,
             ObjectScrub objects,
             ScrubOptions options) {
         super(
@@ -103,6 +118,7 @@ public final class Scrubber extends JobRunner {
                         .map(json -> ScrubProgress.decode(json, store.clock()))
                         .orElse(ScrubProgress.NONE);
         this.mayHaveForgottenDamage = progress.hasFoundDamage();
+        this.comparison = comparison;
         this.objects = objects;
         objects.restore(progress.objects());
     }
@@ -211,15 +227,45 @@ public final class Scrubber extends JobRunner {
     @Override
     protected CompletionStage<Long> takeTurn(String all) {
         return store.onWorker(this::step)
-                .thenCompose(cost -> outcomes.progress().during(pace.after(cost)))
+                .thenCompose(step -> compare(step).thenCompose(compared -> pause(step.bytes())))
                 .thenApply(over -> 0L);
     }
 
-    /** Returns the number of bytes to charge. */
-    private long step() {
+    private CompletionStage<Void> pause(long bytes) {
+        return isStopped()
+                ? CompletableFuture.failedStage(new CancellationException("the node is stopping"))
+                : outcomes.progress().during(pace.after(bytes));
+    }
+
+    /** The progress is not saved before this ends, so a restart repeats the comparison. */
+    private CompletionStage<?> compare(Step step) {
+        StoredSegment segment = step.verified().orElse(null);
+        return segment == null
+                ? CompletableFuture.completedStage(null)
+                : comparison
+                        .differs(segment, this::pause)
+                        .thenCompose(
+                                differs ->
+                                        differs
+                                                ? store.onWorker(
+                                                        () ->
+                                                                found(
+                                                                        segment
+                                                                                + ", which differs from its other replicas or its digest"))
+                                                : CompletableFuture.completedStage(progress));
+    }
+
+    private ScrubProgress found(String segment) {
+        damagedSegments.incrementAndGet();
+        progress = progress.advanced(progress.running().orElseThrow().withFinding(segment));
+        save();
+        return progress;
+    }
+
+    private Step step() {
         if (!hasPass()) {
             save();
-            return 0;
+            return Step.NONE;
         }
         ClusterMetadata view = metadata.view();
         if (progress.running().isEmpty()) {
@@ -234,14 +280,13 @@ public final class Scrubber extends JobRunner {
         ScrubPass pass = progress.running().orElseThrow();
         Optional<ScrubPass.Place> place = pass.next(view, self);
         if (place.isEmpty()) {
-            finish(pass);
-            return 0;
+            finish();
+            return Step.NONE;
         }
-        Piece piece = verify(pass, place.get(), view);
-        return Math.max(piece.bytes(), piece.rest().isEmpty() ? SEGMENT_BYTES_MIN : PIECE_BYTES);
+        return verify(pass, place.get(), view);
     }
 
-    private Piece verify(ScrubPass pass, ScrubPass.Place at, ClusterMetadata view) {
+    private Step verify(ScrubPass pass, ScrubPass.Place at, ClusterMetadata view) {
         var segment = StoredSegment.of(view.topic(at.topic()).orElseThrow(), at.segment());
         OptionalLong count = segment.knownIn(view).map(SegmentMetadata::count).orElseThrow();
         Piece piece =
@@ -251,10 +296,14 @@ public final class Scrubber extends JobRunner {
         bytes.addAndGet(piece.bytes());
         progress = progress.advanced(pass.after(at, segment, piece));
         if (piece.isDamaged()) {
+            store.scrubs().damagedAtHashing().remove(segment);
             damagedSegments.incrementAndGet();
             save();
         }
-        return piece;
+        boolean isFinished = piece.rest().isEmpty();
+        return new Step(
+                Math.max(piece.bytes(), isFinished ? SEGMENT_BYTES_MIN : PIECE_BYTES),
+                Optional.of(segment).filter(intact -> isFinished && !piece.isDamaged()));
     }
 
     /**
@@ -267,7 +316,10 @@ public final class Scrubber extends JobRunner {
                 && segment.isAt(self.nodeId(), self.storeId(), metadata.view());
     }
 
-    private void finish(ScrubPass pass) {
+    private void finish() {
+        PendingSets.takeAll(store.scrubs().damagedAtHashing())
+                .forEach(segment -> found(segment.toString()));
+        ScrubPass pass = progress.running().orElseThrow();
         progress = progress.finished(nowMillis());
         save();
         LOG.log(

@@ -1,5 +1,6 @@
 package io.walrus.node.segment.replica;
 
+import io.walrus.node.storage.format.EntryHashes;
 import io.walrus.node.storage.format.StoredSegment;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -19,6 +20,11 @@ class SilentReplica implements ReplicaLinks.Local {
     @Override
     public CompletionStage<ReplicaRequests.Chunk> blocks(
             StoredSegment segment, long first, boolean hasZstd) {
+        return new CompletableFuture<>();
+    }
+
+    @Override
+    public CompletionStage<EntryHashes> hash(StoredSegment segment, long from, long end) {
         return new CompletableFuture<>();
     }
 }
