@@ -12,6 +12,7 @@ import io.walrus.wal.stream.FrameBody;
 import io.walrus.wal.stream.Stream;
 import io.walrus.wal.stream.StreamReader;
 import io.walrus.wal.stream.TimestampSearch;
+import io.walrus.wal.stream.TopicNaming;
 import io.walrus.wal.thread.EngineRuntime;
 import io.walrus.wal.thread.ThreadedRuntime;
 import io.walrus.wal.uring.Uring;
@@ -30,7 +31,6 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.ToLongFunction;
 
 /**
  * An embedded, crash-safe log. It stores topics, which are named, append-only sequences of entries.
@@ -67,6 +67,9 @@ public final class Wal implements Closeable {
         this.disk = disk;
         this.cursors = engine.streamCursors();
         this.life = new StreamLifecycle(engine);
+        if (engine.options().observer() instanceof TopicNaming.Observer observer) {
+            observer.opened(life);
+        }
     }
 
     /**
@@ -539,41 +542,6 @@ public final class Wal implements Closeable {
      */
     public Map<String, WalException> deleteAll(Collection<String> topics) {
         return life.forAll(topics, life::deleteAll);
-    }
-
-    /**
-     * Renames topics without moving their entries, and blocks until that is durable. Even after a
-     * crash, either all of them have their new names or none has. A topic keeps its cursors, its
-     * seal and its label, and until the log is reopened also its retention.
-     *
-     * <p>The call rewrites the log's catalog, so it is meant for rare events. Do not create a topic
-     * with one of the new names while it runs.
-     *
-     * @param names the new name of each topic
-     * @throws WalException {@code ILLEGAL_NAME} if a new name is invalid or in use, and {@code
-     *     NO_TOPIC}, {@code FULL}, {@code IO}, {@code STOPPED} or {@code CLOSED} if nothing was
-     *     renamed for another reason; {@code FAILED} if the topics may have been renamed
-     */
-    public void renameAll(Map<String, String> names) {
-        life.renameAll(names);
-    }
-
-    /**
-     * Sets the function that gives a label to each topic that is created from now on. A label is a
-     * number of your choice. It is stored with the topic's creation, so it needs no sync of its
-     * own, and no entry of the topic is ever durable without it.
-     *
-     * @param labels gets the topic's name. It must not block, throw, or call this log.
-     */
-    public void labelNewTopics(ToLongFunction<String> labels) {
-        life.labelWith(Objects.requireNonNull(labels, "labels"));
-    }
-
-    /**
-     * Returns a topic's {@linkplain #labelNewTopics label}, or 0 if it has none or does not exist.
-     */
-    public long label(String topic) {
-        return life.labelOf(topic);
     }
 
     /**

@@ -90,14 +90,14 @@ final class ModuleMap {
             node.storage.directory  : metadata metadata.codec metadata.raft metadata.raft.storage node.storage.remote wal.format
             node.storage.format     : internal metadata metadata.lease node.task protocol wal
             node.storage.remote     : internal.store metadata metadata.codec node.task
-            node.storage.engine     : internal metadata metadata.lease node.storage.format node.task protocol wal wal.health
+            node.storage.engine     : internal metadata metadata.lease node.storage.format node.task protocol wal wal.health wal.stream
             node.storage.producer   : internal metadata metadata.lease node.storage.engine node.storage.format node.task protocol wal
             node.storage.packed     : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.producer node.task protocol wal wal.file
             node.storage.copy       : internal metadata metadata.lease node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
             node.storage.write      : internal internal.wire metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.task protocol wal
             node.storage.read       : internal internal.store metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.remote node.storage.write node.task protocol wal
             node.storage.keys       : metadata node.storage.engine node.storage.format node.storage.packed node.task wal
-            node.storage            : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.keys node.storage.packed node.storage.producer node.storage.read node.storage.remote node.storage.write node.task protocol wal
+            node.storage            : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.keys node.storage.packed node.storage.producer node.storage.read node.storage.remote node.storage.write node.task protocol wal wal.stream
             node.peer               : client metadata metadata.raft.transport node.task protocol report
             node.peer.probe         : metadata metadata.lease node.peer node.storage.* node.task protocol report
             node.segment            : internal.wire metadata metadata.lease node.storage.* node.task protocol report wal

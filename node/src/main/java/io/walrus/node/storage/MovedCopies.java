@@ -10,6 +10,7 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
+import io.walrus.wal.stream.TopicNaming;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -29,7 +30,8 @@ import java.util.stream.Collectors;
  *
  * <p>A node writes only what its view names, and a view never goes back while the node runs. Every
  * copy of a history that the metadata has lost is therefore from an earlier run, and one check at
- * the start finds them all. No request has to check again.
+ * the start finds them all. A request has to check only that its sender does not still run on such
+ * a history.
  *
  * <p>Thread-safe. The lock lets one move run at a time, and the methods that move block.
  */
@@ -38,11 +40,13 @@ final class MovedCopies {
     private static final long NO_TOPIC = 0;
 
     private final Wal wal;
+    private final TopicNaming naming;
     private final SegmentStore store;
     private final Set<StoredSegment> moved = ConcurrentHashMap.newKeySet();
     private int lastNumber;
 
-    MovedCopies(Wal wal, SegmentStore store) {
+    MovedCopies(Wal wal, TopicNaming naming, SegmentStore store) {
+        this.naming = naming;
         this.wal = wal;
         this.store = store;
         wal.topics().forEach(stream -> SegmentStreams.asideIn(stream).ifPresent(this::open));
@@ -70,7 +74,7 @@ final class MovedCopies {
 
     /** Stores each segment's identity with the creation of its streams from now on. */
     void labelNewCopies(Supplier<ClusterMetadata> views) {
-        wal.labelNewTopics(
+        naming.labelWith(
                 stream ->
                         SegmentStreams.segmentOf(stream)
                                 .map(one -> one.identityIn(views.get()))
@@ -98,7 +102,7 @@ final class MovedCopies {
     }
 
     private boolean isForeign(StoredSegment segment, ClusterMetadata view) {
-        long label = wal.label(store.packed().currentStreamOf(segment));
+        long label = naming.labelOf(store.packed().currentStreamOf(segment));
         long identity = segment.identityIn(view);
         return !segment.topic().isAccountedFor(view)
                 || (label != 0 && identity != 0 && label != identity)
@@ -210,7 +214,7 @@ final class MovedCopies {
             }
         }
         if (!names.isEmpty()) {
-            wal.renameAll(names);
+            naming.renameAll(names);
         }
         store.delete(segments, Set.of());
         copies.forEach(this::open);

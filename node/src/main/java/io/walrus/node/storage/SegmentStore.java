@@ -259,7 +259,7 @@ public final class SegmentStore {
                                 saturation));
         this.sizes = new SegmentSizes(wal, stored, replicas);
         this.scrubs = new ScrubStore(wal, packed, replicas);
-        this.setAside = new SetAsideCopies(wal, stored, this);
+        this.setAside = new SetAsideCopies(wal, events.naming(), stored, this);
     }
 
     private SegmentWriter newWriter(

@@ -16,6 +16,7 @@ import io.walrus.node.task.Failures;
 import io.walrus.node.task.Stages;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
+import io.walrus.wal.stream.TopicNaming;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -80,11 +81,11 @@ public final class SetAsideCopies {
     /** The copies that were set aside when they were last examined. */
     private final Set<StoredSegment> found = ConcurrentHashMap.newKeySet();
 
-    SetAsideCopies(Wal wal, SegmentLog log, SegmentStore store) {
+    SetAsideCopies(Wal wal, TopicNaming naming, SegmentLog log, SegmentStore store) {
         this.wal = wal;
         this.store = store;
         this.reader = new SetAsideReader(log);
-        this.moved = new MovedCopies(wal, store);
+        this.moved = new MovedCopies(wal, naming, store);
     }
 
     /**

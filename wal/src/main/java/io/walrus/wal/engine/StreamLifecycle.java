@@ -10,6 +10,7 @@ import io.walrus.wal.format.CatalogRecord;
 import io.walrus.wal.stream.FileChain;
 import io.walrus.wal.stream.SharedLog;
 import io.walrus.wal.stream.Stream;
+import io.walrus.wal.stream.TopicNaming;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * them durable with one sync of the catalogue. The caller removes the files of deleted streams
  * itself, so that no sync waits for that.
  */
-public final class StreamLifecycle {
+public final class StreamLifecycle implements TopicNaming {
     /** Other work gets the flusher after it has recorded this many deletions of one caller. */
     private static final int DELETIONS_AT_ONCE = 1_024;
 
@@ -396,19 +397,19 @@ public final class StreamLifecycle {
         engine.cleaner().soon();
     }
 
-    /** Sets the function that returns the label of each new stream, given its name. */
+    @Override
     public void labelWith(ToLongFunction<String> labels) {
         engine.catalog().labelWith(labels);
     }
 
-    /** Returns 0 for a stream that does not exist. */
+    @Override
     public long labelOf(String topic) {
         engine.health().requireOpen();
         StreamRecord known = engine.catalog().streams().get(topic);
         return known == null ? 0 : known.label();
     }
 
-    /** Renames all of the streams or none. Durable when this returns. */
+    @Override
     public void renameAll(Map<String, String> names) {
         engine.whileOpen(() -> engine.flusher().call(() -> rename(names)));
     }

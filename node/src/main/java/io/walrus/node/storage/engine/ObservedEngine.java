@@ -3,6 +3,7 @@ package io.walrus.node.storage.engine;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.wal.health.LossMark;
+import io.walrus.wal.stream.TopicNaming;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
@@ -10,7 +11,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Forwards events of the log engine to the store's observer and disk watch, and counts bytes. */
-public final class ObservedEngine implements LossMark.Observer {
+public final class ObservedEngine implements LossMark.Observer, TopicNaming.Observer {
 
     private final StorageObserver observer;
     private final DiskWatch disk;
@@ -18,6 +19,7 @@ public final class ObservedEngine implements LossMark.Observer {
     private final LongConsumer writtenBytes;
     private final LongAdder appendedBytes = new LongAdder();
     private volatile @Nullable LossMark lossMark;
+    private volatile @Nullable TopicNaming naming;
 
     /**
      * @param syncs empty if appends do not wait for syncs, so that their duration does not matter
@@ -36,6 +38,16 @@ public final class ObservedEngine implements LossMark.Observer {
     @Override
     public void opened(LossMark mark) {
         lossMark = mark;
+    }
+
+    @Override
+    public void opened(TopicNaming access) {
+        naming = access;
+    }
+
+    /** Labels and renames the log's streams; available once it is open. */
+    public TopicNaming naming() {
+        return Objects.requireNonNull(naming, "the log has not been opened with this observer");
     }
 
     /** Whether the log may have lost acknowledged writes; available once it is open. */
