@@ -15,9 +15,9 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -75,7 +75,7 @@ public final class ReplicaComparison {
         }
         List<Integer> holders = known.holders(metadata.view());
         var hashing = new Hashing(segment, known.count().orElseThrow(), pace);
-        CompletionStage<SortedMap<Integer, Long>> digests =
+        CompletionStage<NavigableMap<Integer, Long>> digests =
                 known.digest() == 0
                         ? hashing.digestsOf(holders)
                         : hashing.digestsOf(List.of(self.nodeId()))
@@ -104,7 +104,7 @@ public final class ReplicaComparison {
      * node. Such a choice loses nothing, because the other copies are set aside.
      */
     static Optional<Long> agreed(
-            SegmentMetadata known, List<Integer> holders, SortedMap<Integer, Long> digests) {
+            SegmentMetadata known, List<Integer> holders, NavigableMap<Integer, Long> digests) {
         if (known.digest() != 0) {
             return Optional.of(known.digest());
         }
@@ -140,7 +140,7 @@ public final class ReplicaComparison {
 
     /** Reads the metadata again, because another node's digest may have been recorded first. */
     private CompletionStage<Boolean> judge(
-            StoredSegment segment, List<Integer> holders, SortedMap<Integer, Long> digests) {
+            StoredSegment segment, List<Integer> holders, NavigableMap<Integer, Long> digests) {
         Long own = digests.get(self.nodeId());
         SegmentMetadata known = heldHere(segment).orElse(null);
         if (own == null || known == null) {
@@ -209,10 +209,10 @@ public final class ReplicaComparison {
         }
 
         /** Leaves out the nodes that cannot answer, and is empty if this one cannot. */
-        CompletionStage<SortedMap<Integer, Long>> digestsOf(List<Integer> nodes) {
+        CompletionStage<NavigableMap<Integer, Long>> digestsOf(List<Integer> nodes) {
             Map<Integer, EntryHashes> hashes = new ConcurrentSkipListMap<>();
             nodes.forEach(node -> hashes.put(node, EntryHashes.NONE));
-            var done = new CompletableFuture<SortedMap<Integer, Long>>();
+            var done = new CompletableFuture<NavigableMap<Integer, Long>>();
             proceed(hashes, done);
             return done;
         }
@@ -220,7 +220,7 @@ public final class ReplicaComparison {
         /** Completes the result itself, so that a large segment builds no chain of stages. */
         private void proceed(
                 Map<Integer, EntryHashes> hashes,
-                CompletableFuture<SortedMap<Integer, Long>> done) {
+                CompletableFuture<NavigableMap<Integer, Long>> done) {
             EntryHashes before = hashes.get(self.nodeId());
             if (before == null || before.next() == count) {
                 var digests = new TreeMap<Integer, Long>();
