@@ -40,6 +40,9 @@ final class BackupCalls implements AutoCloseable {
     /** The feature level at which a restore keeps the boundaries inside merged segments. */
     static final int OWNERSHIP_LEVEL = 11;
 
+    /** The first feature level that a snapshot's partitions may ask for. */
+    static final int INTEGRITY_LEVEL = 13;
+
     private static final int THREADS = 32;
 
     /** Work that may use the backup's files. */

@@ -38,6 +38,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 import java.util.zip.Checksum;
@@ -47,7 +48,7 @@ import java.util.zip.Checksum;
  * line, one line for each partition, and a last line with the checksum of the others.
  *
  * <ul>
- *   <li>first: {@code walrus_backup} (the format version, 2 or 3), the {@code id} and start {@code
+ *   <li>first: {@code walrus_backup} (the format version, 2 to 4), the {@code id} and start {@code
  *       time} of the run, and {@code cluster}, as {@code CATALOG} returns it.
  *   <li>one per partition: {@code snapshot}, as {@code SNAPSHOT} or {@code SNAPX} returns it, and
  *       {@code blocks}, which maps each segment number to its blocks in order. A block is {@code
@@ -76,8 +77,14 @@ record BackupManifest(
         List<Part> partitions,
         Optional<Policy> policy) {
 
-    /** The newest format, which differs from format 2 only in that blocks may be compressed. */
+    /** The newest format of a whole backup. Unlike in format 2, its blocks may be compressed. */
     static final int FORMAT = 3;
+
+    /**
+     * Format 3, for a snapshot that {@linkplain #featureLevel needs a feature level}. Releases
+     * before 0.7.0 would restore it into any cluster, so they must refuse it.
+     */
+    private static final int LEVEL_FORMAT = 4;
 
     static final int UNCOMPRESSED_FORMAT = 2;
     static final String DAMAGED = "is damaged: its checksum does not match";
@@ -378,6 +385,11 @@ record BackupManifest(
                 || partitions.stream().anyMatch(part -> part.snapshot().transactions().isPresent());
     }
 
+    /** The feature level that its partitions ask for, or 0. */
+    int featureLevel() {
+        return partitions.stream().mapToInt(part -> part.snapshot().featureLevel()).max().orElse(0);
+    }
+
     String clusterId() {
         return cluster.id().orElse("");
     }
@@ -457,7 +469,8 @@ record BackupManifest(
 
     void write(OutputStream file, int format) throws IOException {
         var out = new CheckedOutputStream(file, new CRC32C());
-        writeLine(out, new Header(new Version(format), id, time.toString(), cluster, policy));
+        var version = new Version(format == FORMAT && featureLevel() > 0 ? LEVEL_FORMAT : format);
+        writeLine(out, new Header(version, id, time.toString(), cluster, policy));
         for (Part part : partitions) {
             var blocks = new TreeMap<Integer, List<JsonArray>>();
             for (var segment : part.blocks().entrySet()) {
@@ -479,10 +492,11 @@ record BackupManifest(
         return "{\"crc32c\":" + checksum.getValue() + "}\n";
     }
 
-    /** Whether a manifest or a marker starts like one of the newest format. */
+    /** Whether a manifest or a marker starts like one whose blocks may be compressed. */
     static boolean hasNewestFormat(byte[] file) {
-        byte[] start = (HEADER_START + FORMAT).getBytes(StandardCharsets.UTF_8);
-        return Arrays.equals(Arrays.copyOf(file, start.length), start);
+        return IntStream.of(FORMAT, LEVEL_FORMAT)
+                .mapToObj(format -> (HEADER_START + format).getBytes(StandardCharsets.UTF_8))
+                .anyMatch(start -> Arrays.equals(Arrays.copyOf(file, start.length), start));
     }
 
     static boolean hasValidChecksum(byte[] bytes) {
@@ -531,10 +545,10 @@ record BackupManifest(
     private static BackupManifest parse(int number, Iterator<JsonObject> lines) {
         JsonObject first = lines.next();
         int format = ReportJson.read(first, Version.class).walrusBackup();
-        if (format < 1 || format > FORMAT) {
+        if (format < 1 || format > LEVEL_FORMAT) {
             throw new IllegalArgumentException(
                     "has format %d, but this release reads only formats 1 to %d; use a newer release"
-                            .formatted(format, FORMAT));
+                            .formatted(format, LEVEL_FORMAT));
         }
         Header header = ReportJson.read(first, Header.class);
         var partitions = new ArrayList<Part>();

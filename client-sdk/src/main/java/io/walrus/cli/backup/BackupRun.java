@@ -129,8 +129,9 @@ final class BackupRun {
             // Read last, so that it has the ACLs of the topics that were created meanwhile.
             ClusterCatalog last = catalog();
             Optional<Policy> policy = new PolicyCopy(calls).read(last, options.withPasswords());
-            if (policy.isPresent()) {
-                // The level may have risen meanwhile, and 0.3.0 would ignore the policy.
+            if (policy.isPresent() || last.hasLevel(BackupCalls.INTEGRITY_LEVEL)) {
+                // The level may have risen meanwhile, and earlier releases would ignore what it
+                // adds.
                 directory.chooseFormat(true);
             }
             ClusterSettings cluster = last.cluster();

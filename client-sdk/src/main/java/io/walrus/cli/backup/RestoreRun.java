@@ -111,6 +111,7 @@ final class RestoreRun {
         allowsBoundaries = catalog.hasLevel(BackupCalls.OWNERSHIP_LEVEL);
         checkTarget(catalog);
         BackupManifest selected = topics.select(snapshot);
+        checkLevel(selected, catalog);
         if (!skipsSpaceCheck) {
             checkSpace(selected, catalog);
         }
@@ -244,6 +245,15 @@ final class RestoreRun {
                         "the cluster already has the topic %s, so nothing was changed; restore it under another name with --as, or delete it first"
                                 .formatted(name));
             }
+        }
+    }
+
+    private static void checkLevel(BackupManifest selected, ClusterCatalog target) {
+        int level = selected.featureLevel();
+        if (level > 0 && !target.hasLevel(level)) {
+            throw CliFailure.refused(
+                    target.describeLackOf(
+                            level, "restoring the groups of snapshot " + selected.number()));
         }
     }
 

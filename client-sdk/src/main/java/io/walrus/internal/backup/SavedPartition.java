@@ -16,6 +16,8 @@ import java.util.Optional;
  * @param partitions the number of partitions of its topic
  * @param baseOffset the topic offset of the first segment
  * @param isRenamed whether the restore command has given the topic another name
+ * @param featureLevel the level that a cluster needs to understand the entries, or 0 if the other
+ *     keys imply it. Releases before 0.7.0 only preserve it
  */
 public record SavedPartition(
         String name,
@@ -33,6 +35,7 @@ public record SavedPartition(
         Optional<Compaction> compaction,
         Optional<Transactions> transactions,
         @OmitEmpty boolean isRenamed,
+        @OmitEmpty int featureLevel,
         UnknownKeys unknown)
         implements JsonDocument {
 
@@ -119,6 +122,7 @@ public record SavedPartition(
                 compaction,
                 transactions,
                 isRenamed,
+                featureLevel,
                 unknown);
     }
 }

@@ -154,7 +154,7 @@ final class BackupJsonTest {
                     [2,3]       | [2]             | the key 'start' is missing in 'parts'
                     counts":[]  | counts":[null]  | a value is null in 'removed_counts'
                     "40000"     | null            | a value is null in 'configs'
-                    :2,"id"     | :4,"other"      | has format 4
+                    :2,"id"     | :5,"other"      | has format 5
                     """)
     void damagedManifestNamesItsFault(String intact, String damaged, String message)
             throws IOException {

@@ -175,7 +175,11 @@ public final class BackupReads {
                                         .thenApply(
                                                 cut ->
                                                         PartitionSnapshot.write(
-                                                                view, cut, cursor, positions)));
+                                                                view,
+                                                                cut,
+                                                                cursor,
+                                                                positions,
+                                                                metadata.view().featureLevel())));
     }
 
     /** A repair removes the trimmed records of a merged segment, as compaction would. */

@@ -7,6 +7,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.ProducerCheckpoint;
@@ -17,6 +18,7 @@ import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TransactionCheckpoint;
 import io.walrus.metadata.TrimPoint;
@@ -48,7 +50,7 @@ final class PartitionSnapshot {
      *
      * @param next the placement of the open segment
      * @param givesUp whether the segments that the backup lacks are marked as given up, which
-     *     requires {@link io.walrus.metadata.FeatureLevel#RECOVERY}
+     *     requires {@link FeatureLevel#RECOVERY}
      * @param hasSafeguards whether it has feature level 10. Below that level, a merged segment
      *     counts as a compacted one, and removed holes are not counted.
      * @param nowMillis the time from which tombstones age again, so that the restored consumers
@@ -58,11 +60,17 @@ final class PartitionSnapshot {
 
     private PartitionSnapshot() {}
 
+    /**
+     * Describes a partition up to a cut.
+     *
+     * @param featureLevel the cluster's level after the cut was made
+     */
     static SavedPartition write(
             ClusterMetadata view,
             Cut cut,
             CursorPosition cursor,
-            Map<String, CursorPosition> namedCursors) {
+            Map<String, CursorPosition> namedCursors,
+            int featureLevel) {
         TopicMetadata topic = cut.topic();
         var settings =
                 new SavedPartition.Settings(
@@ -89,7 +97,18 @@ final class PartitionSnapshot {
                 topic.compaction().map(PartitionSnapshot::write),
                 cut.checkpoint().map(PartitionSnapshot::write),
                 false,
+                levelNeededBy(topic, featureLevel),
                 UnknownKeys.NONE);
+    }
+
+    /**
+     * A restore copies the state of a group without reading it. From level 13 on, that state has
+     * records that earlier nodes cannot load, so it needs the level at which it was written.
+     */
+    private static int levelNeededBy(TopicMetadata topic, int featureLevel) {
+        return topic.kind() == TopicKind.GROUP_STATE && featureLevel >= FeatureLevel.INTEGRITY
+                ? featureLevel
+                : 0;
     }
 
     private static SavedSegment write(ClusterMetadata view, Cut cut, SegmentMetadata segment) {

@@ -131,6 +131,14 @@ public final class Restores implements MaintainedPart {
                     "expected a step of a restore as 'walrus restore' sends it, got: "
                             + String.valueOf(invalid.getMessage()).lines().findFirst().orElse(""));
         }
+        // A restore command from before 0.7.0 passes this level on without checking it.
+        if (parsed.step() instanceof RestoreStep.Stage stage
+                && stage.snapshot().featureLevel() > metadata.view().featureLevel()) {
+            SavedPartition saved = stage.snapshot();
+            return upToDate()
+                    .thenAccept(view -> checkLevel(saved.name(), saved.featureLevel(), view))
+                    .thenCompose(checked -> perform(parsed, command));
+        }
         RestoreStep.Features features = parsed.step().features();
         String content =
                 features.isCompacted()
