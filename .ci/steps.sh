@@ -8,6 +8,7 @@ hang_minutes=${hang_minutes:?}
 # The JDKs, the servers and the jars of the releases never change, so all clones share them.
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/walrus-ci
 seaweedfs=4.18
+garage=2.2.0
 PATH=$PATH:$cache/seaweedfs-$seaweedfs/bin:$cache/bin
 # By default, Maven compiles a module again whenever it has just packaged one of its dependencies.
 already_compiled=-Dmaven.compiler.useIncrementalCompilation=false

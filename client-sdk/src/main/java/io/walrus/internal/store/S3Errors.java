@@ -22,6 +22,8 @@ import software.amazon.awssdk.core.exception.SdkClientException;
 final class S3Errors {
     private static final int REASON_CHARS_MAX = 400;
     private static final String INCOMPLETE = "the response is incomplete, or is not from S3";
+    private static final String CHECK_KEY_ID = "check AWS_ACCESS_KEY_ID or the profile";
+    private static final String CHECK_SECRET = "check AWS_SECRET_ACCESS_KEY or the profile";
     private static final String CHECK_REGION = "set AWS_REGION to the bucket's region";
 
     private static final String TRUST_SERVER =
@@ -141,8 +143,8 @@ final class S3Errors {
                 switch (codeOf(answer)) {
                     case "NoSuchBucket", "InvalidBucketName" ->
                             "create the bucket, or correct its name or AWS_ENDPOINT_URL";
-                    case "InvalidAccessKeyId" -> "check AWS_ACCESS_KEY_ID or the profile";
-                    case "SignatureDoesNotMatch" -> "check AWS_SECRET_ACCESS_KEY or the profile";
+                    case "InvalidAccessKeyId" -> CHECK_KEY_ID;
+                    case "SignatureDoesNotMatch" -> CHECK_SECRET;
                     case "ExpiredToken", "InvalidToken" -> "renew AWS_SESSION_TOKEN or the profile";
                     case "RequestTimeTooSkewed" -> "correct this machine's clock";
                     case "InvalidObjectState" ->
@@ -159,12 +161,22 @@ final class S3Errors {
     private static @Nullable String adviceByStatus(AwsServiceException answer) {
         return switch (answer.statusCode()) {
             case 301, 307 -> regionAdvice(answer);
-            case 401, 403 ->
-                    "check the credentials, and their permissions for this bucket, which must include s3:ListBucket";
+            case 401, 403 -> denialAdvice(answer);
             case 400, 405, 501 ->
                     "check the location's parameters, and that the server supports this request";
             default -> null;
         };
+    }
+
+    /** Garage has one code for all denials, and gives the reason only in its message. */
+    private static String denialAdvice(AwsServiceException answer) {
+        String message = details(answer).map(AwsErrorDetails::errorMessage).orElse("");
+        if (message.startsWith("Forbidden: No such key")) {
+            return CHECK_KEY_ID;
+        }
+        return message.startsWith("Forbidden: Invalid signature")
+                ? CHECK_SECRET
+                : "check the credentials, and their permissions for this bucket, which must include s3:ListBucket";
     }
 
     private static String regionAdvice(AwsServiceException answer) {

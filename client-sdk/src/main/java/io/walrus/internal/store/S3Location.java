@@ -32,7 +32,10 @@ record S3Location(String bucket, String prefix, Map<Parameter, String> parameter
          * A write may take six times as long, and must end within the ten minutes after which a
          * node deletes an abandoned key.
          */
-        TIMEOUT_SECONDS("[1-9]|[1-8][0-9]|90", "a number from 1 to 90");
+        TIMEOUT_SECONDS("[1-9]|[1-8][0-9]|90", "a number from 1 to 90"),
+
+        /** For a server that accepts {@code If-None-Match}, but ignores it. */
+        CONDITIONAL_WRITES("true|false", "true or false");
 
         private final String pattern;
         private final String expected;

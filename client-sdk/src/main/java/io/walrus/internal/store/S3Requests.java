@@ -3,6 +3,8 @@ package io.walrus.internal.store;
 import io.walrus.internal.store.OutageRetries.Request;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
@@ -13,12 +15,15 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  * Thread-safe.
  */
 final class S3Requests {
+    private static final System.Logger LOG = System.getLogger(S3Requests.class.getName());
+
     private final S3Client client;
     private final S3Location location;
     private final S3Errors errors;
     private final OutageRetries retries;
     private final Duration outageMax;
-    private volatile boolean hasConditionalWrites = true;
+    private final AtomicBoolean hasReportedPlaintext = new AtomicBoolean();
+    private volatile boolean hasConditionalWrites;
 
     S3Requests(
             S3Client client,
@@ -31,6 +36,10 @@ final class S3Requests {
         this.errors = errors;
         this.retries = retries;
         this.outageMax = outageMax;
+        this.hasConditionalWrites =
+                location.get(S3Location.Parameter.CONDITIONAL_WRITES)
+                        .map(Boolean::parseBoolean)
+                        .orElse(true);
     }
 
     /** Requests without a result. */
@@ -88,6 +97,21 @@ final class S3Requests {
                     || page.contents().stream().anyMatch(object -> object.key().equals(path));
         } catch (S3Exception failure) {
             throw S3Errors.isDenial(failure) ? denial : failure;
+        }
+    }
+
+    /**
+     * Warns once if the reply to a PUT lacks the encryption that the location asks for. Some
+     * servers encrypt a multipart upload without confirming it.
+     */
+    void checkEncryption(@Nullable String confirmed) {
+        if (confirmed == null
+                && location.get(S3Location.Parameter.SSE).isPresent()
+                && !hasReportedPlaintext.getAndSet(true)) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "The server of %s has not confirmed the encryption that the parameter sse asks for, so it may store the objects unencrypted. Check that it supports server-side encryption."
+                            .formatted(location.url()));
         }
     }
 

@@ -211,7 +211,9 @@ final class S3Upload implements ObjectStore.Upload {
                         .contentMD5(md5);
         location.get(S3Location.Parameter.SSE).ifPresent(request::serverSideEncryption);
         location.get(S3Location.Parameter.SSE_KMS_KEY_ID).ifPresent(request::ssekmsKeyId);
-        S3Errors.required(client.putObject(request.build(), body()).eTag());
+        var response = client.putObject(request.build(), body());
+        S3Errors.required(response.eTag());
+        requests.checkEncryption(response.serverSideEncryptionAsString());
     }
 
     private String begin() {

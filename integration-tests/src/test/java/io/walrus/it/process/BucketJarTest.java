@@ -9,7 +9,7 @@ import io.walrus.cli.WalrusCommandLine;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.ObjectStore.Upload;
 import io.walrus.internal.store.ObjectStores;
-import io.walrus.it.store.SeaweedFs;
+import io.walrus.it.store.BucketServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,28 +30,25 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** The runnable jar keeps history and backups in a real SeaweedFS, which is killed midway. */
+/** The runnable jar keeps history and backups in a real bucket, whose server is killed midway. */
 @Tag("slow")
 class BucketJarTest {
-    @RegisterExtension static final SeaweedFs SERVER = new SeaweedFs();
+    @RegisterExtension static final BucketServer SERVER = BucketServer.chosen();
 
     private static final int SEGMENT_ENTRIES = 500;
     private static final int MULTIPART_BYTES = 9 << 20;
     private static final Duration WAIT_MAX = Duration.ofMinutes(2);
 
     @TempDir Path dir;
-    private final String backup = SERVER.newLocation() + "?sse=AES256";
-    private final String history = SERVER.newLocation();
+    private final String backup = SERVER.newLocation("sse=AES256");
+    private final String history = SERVER.newLocation("sse=AES256");
     private final List<String> appended = new ArrayList<>();
 
     @Test
     void historyAndBackupsSurviveAnOutage() throws IOException {
         try (var node =
                 NodeUnderTest.start(
-                        dir.resolve("tiered"),
-                        SERVER.environment(),
-                        "--object-store",
-                        history + "?sse=AES256")) {
+                        dir.resolve("tiered"), SERVER.environment(), "--object-store", history)) {
             succeed(
                     client(
                             node,
@@ -85,7 +82,7 @@ class BucketJarTest {
             backUpAfterAKilledRun(node);
             pruneAndVerify(node);
             checkWrongLocations(node);
-            assertThat(node.said()).noneMatch(line -> line.contains(SeaweedFs.SECRET));
+            assertThat(node.said()).noneMatch(line -> line.contains(BucketServer.SECRET));
         }
         restoreAndAttachOnANodeWithoutAStore();
     }
@@ -105,7 +102,7 @@ class BucketJarTest {
                 assertThat(
                                 client.listMultipartUploads(
                                                 request ->
-                                                        request.bucket(SeaweedFs.BUCKET)
+                                                        request.bucket(BucketServer.BUCKET)
                                                                 .prefix(key))
                                         .uploads())
                         .isEmpty();
@@ -125,7 +122,7 @@ class BucketJarTest {
     }
 
     private void checkWrongLocations(NodeUnderTest node) {
-        assertThat(run(node, 1, "backup s3://" + SeaweedFs.BUCKET)).contains("is not a backup");
+        assertThat(run(node, 1, "backup s3://" + BucketServer.BUCKET)).contains("is not a backup");
         assertThat(run(node, 1, "backup s3://absent/x")).contains("create the bucket");
         assertThat(run(node, 1, "restore s3://absent/x")).contains("create the bucket");
         assertThat(run(node, 2, "restore s3://key:hunter2@history/x")).doesNotContain("hunter2");
@@ -143,10 +140,10 @@ class BucketJarTest {
                         () ->
                                 assertThat(client(node, "cluster", "health", "-o", "json").out())
                                         .contains("object_store_unusable")
-                                        .doesNotContain("segments_missing", SeaweedFs.SECRET));
+                                        .doesNotContain("segments_missing", BucketServer.SECRET));
         assertThat(run(node, 1, "backup %s&timeout-seconds=1"))
                 .contains("retrying for up to 3 seconds", "check the server")
-                .doesNotContain(SeaweedFs.SECRET);
+                .doesNotContain(BucketServer.SECRET);
     }
 
     private void restoreAndAttachOnANodeWithoutAStore() throws IOException {
@@ -171,7 +168,7 @@ class BucketJarTest {
                             SERVER.environment(),
                             "store",
                             "attach",
-                            history,
+                            history.split("\\?", -1)[0],
                             "--addr",
                             node.address()));
             assertThat(entries(node)).isEqualTo(appended);

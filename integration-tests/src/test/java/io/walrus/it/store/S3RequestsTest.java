@@ -66,7 +66,7 @@ class S3RequestsTest {
                     handler.handle(exchange);
                 });
         server.start();
-        environment = SeaweedFs.environment(server.getAddress().getPort(), dir);
+        environment = BucketServer.environment(server.getAddress().getPort(), dir);
     }
 
     @AfterEach
@@ -93,7 +93,7 @@ class S3RequestsTest {
                 dir.resolve("credentials"),
                 "[logs]\naws_access_key_id = fromfile\naws_secret_access_key = madeup\n");
         environment.put("AWS_PROFILE", "logs");
-        assertThat(authorization()).contains(SeaweedFs.KEY_ID, "/us-east-1/");
+        assertThat(authorization()).contains(BucketServer.KEY_ID, "/us-east-1/");
         environment.keySet().removeAll(Set.of("AWS_ACCESS_KEY_ID", "AWS_REGION"));
         assertThat(authorization()).contains("fromfile", "/moon-1/");
         environment.put("AWS_PROFILE", "mistyped");
@@ -154,7 +154,7 @@ class S3RequestsTest {
         environment.put("AWS_SESSION_TOKEN", "madeuptoken");
         String error =
                 "<Error><Code>%s</Code><Message>madeuptoken %s</Message></Error>"
-                        .formatted(code, SeaweedFs.SECRET);
+                        .formatted(code, BucketServer.SECRET);
         handler =
                 exchange -> {
                     exchange.getResponseHeaders().add("x-amz-bucket-region", "moon-1");

@@ -78,7 +78,7 @@ final class ObjectStoreCheck {
                 : Finding.note(
                         SUBJECT,
                         location
-                                + " works, but a conditional write replaced an existing object; run only one backup at a time there");
+                                + " works, but a conditional write replaced an existing object; add the parameter conditional-writes=false, and run only one backup at a time there");
     }
 
     private void runSteps() throws IOException {

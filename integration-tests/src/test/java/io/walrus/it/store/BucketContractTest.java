@@ -3,10 +3,14 @@ package io.walrus.it.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.walrus.internal.store.ObjectStore;
 import io.walrus.internal.store.ObjectStores;
 import io.walrus.internal.store.StoreException;
 import io.walrus.internal.store.StoreException.Kind;
+import io.walrus.it.store.BucketServer.Feature;
 import io.walrus.node.command.doctor.DoctorReport;
 import java.io.IOException;
 import java.net.URI;
@@ -19,13 +23,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ListMultipartUploadsRequest;
 
 /** The contract, and what only a bucket does, against a real server. */
 @Tag("slow")
-class SeaweedContractTest extends StoreContract {
-    @RegisterExtension static final SeaweedFs SERVER = new SeaweedFs();
+class BucketContractTest extends StoreContract {
+    @RegisterExtension static final BucketServer SERVER = BucketServer.chosen();
 
     private final String location = SERVER.newLocation();
 
@@ -39,7 +44,7 @@ class SeaweedContractTest extends StoreContract {
     void createSucceedsIfItsReplyIsLost(int size, String request) throws IOException {
         try (var proxy = new LostReplyProxy(SERVER.port(), request);
                 var proxied =
-                        ObjectStores.open(location, SeaweedFs.environment(proxy.port(), dir))) {
+                        ObjectStores.open(location, BucketServer.environment(proxy.port(), dir))) {
             proxied.create("a", bytes(size));
             assertThat(proxy.hasMatched()).isTrue();
         }
@@ -51,7 +56,7 @@ class SeaweedContractTest extends StoreContract {
         store.create("lock", bytes(10));
         try (var proxy = new LostReplyProxy(SERVER.port(), "PUT /");
                 var proxied =
-                        ObjectStores.open(location, SeaweedFs.environment(proxy.port(), dir))) {
+                        ObjectStores.open(location, BucketServer.environment(proxy.port(), dir))) {
             assertThatThrownBy(() -> proxied.create("lock", bytes(10)))
                     .matches(failure -> StoreException.is(Kind.EXISTS, failure));
         }
@@ -61,7 +66,7 @@ class SeaweedContractTest extends StoreContract {
     void closingAbortsAnUpload() throws IOException {
         var request =
                 ListMultipartUploadsRequest.builder()
-                        .bucket(SeaweedFs.BUCKET)
+                        .bucket(BucketServer.BUCKET)
                         .prefix(pathOf("a"))
                         .build();
         try (S3Client client = SERVER.newClient()) {
@@ -75,14 +80,27 @@ class SeaweedContractTest extends StoreContract {
 
     @ParameterizedTest
     @ValueSource(ints = {10, LARGE})
-    void serverEncryptsOnRequest(int size) throws IOException {
+    void serverEncryptsOnRequestOrTheLogWarnsOnce(int size) throws IOException {
         byte[] bytes = bytes(size);
-        try (var encrypted = ObjectStores.open(location + "?sse=AES256", SERVER.environment());
+        var logger = (Logger) LoggerFactory.getLogger("io.walrus.internal.store");
+        var warnings = new ListAppender<ILoggingEvent>();
+        warnings.start();
+        logger.addAppender(warnings);
+        String withEncryption = location + (location.contains("?") ? "&" : "?") + "sse=AES256";
+        try (var encrypted = ObjectStores.open(withEncryption, SERVER.environment());
                 S3Client client = SERVER.newClient()) {
             encrypted.create("a", bytes);
+            encrypted.create("b", bytes(1));
             var head =
-                    client.headObject(request -> request.bucket(SeaweedFs.BUCKET).key(pathOf("a")));
-            assertThat(head.serverSideEncryptionAsString()).isEqualTo("AES256");
+                    client.headObject(
+                            request -> request.bucket(BucketServer.BUCKET).key(pathOf("a")));
+            boolean encrypts = SERVER.has(Feature.ENCRYPTION);
+            assertThat(head.serverSideEncryptionAsString()).isEqualTo(encrypts ? "AES256" : null);
+            assertThat(warnings.list)
+                    .hasSize(encrypts ? 0 : 1)
+                    .allMatch(one -> one.getFormattedMessage().contains("unencrypted"));
+        } finally {
+            logger.detachAppender(warnings);
         }
         assertThat(store.read("a", size - 5, 5))
                 .isEqualTo(Arrays.copyOfRange(bytes, size - 5, size));
@@ -115,15 +133,16 @@ class SeaweedContractTest extends StoreContract {
 
     @ParameterizedTest
     @CsvSource({
-        "AWS_ACCESS_KEY_ID, InvalidAccessKeyId",
-        "AWS_SECRET_ACCESS_KEY, SignatureDoesNotMatch"
+        "AWS_ACCESS_KEY_ID, InvalidAccessKeyId|No such key",
+        "AWS_SECRET_ACCESS_KEY, SignatureDoesNotMatch|Invalid signature"
     })
-    void doctorNamesTheWrongKey(String variable, String code) {
+    void doctorNamesTheWrongKey(String variable, String reason) {
         assertThat(doctor(location, Map.of(variable, "mistyped")))
                 .startsWith("hurts")
-                .contains(code, "check " + variable)
+                .containsPattern(reason)
+                .contains("check " + variable)
                 .containsOnlyOnce("cannot")
-                .doesNotContain("mistyped", SeaweedFs.SECRET);
+                .doesNotContain("mistyped", BucketServer.SECRET);
     }
 
     @Test
@@ -137,12 +156,25 @@ class SeaweedContractTest extends StoreContract {
         }
     }
 
-    /** SeaweedFS accepts a signature for any region. */
-    @ParameterizedTest
-    @ValueSource(strings = {"us-east-1", "eu-west-3"})
-    void doctorPassesInAnyRegionAndLeavesNoObject(String region) throws IOException {
-        assertThat(doctor(location, Map.of("AWS_REGION", region))).startsWith("ok");
+    @Test
+    void doctorPassesAndLeavesNoObject() throws IOException {
+        assertThat(doctor(location, Map.of())).startsWith("ok");
         assertThat(store.list("")).isEmpty();
+    }
+
+    @Test
+    void doctorNamesAWrongRegionIfTheServerChecksIt() {
+        assertThat(doctor(location, Map.of("AWS_REGION", "eu-west-3")))
+                .matches(SERVER.has(Feature.ANY_REGION) ? "ok.*" : "hurts.*set AWS_REGION.*");
+    }
+
+    @Test
+    void doctorNamesTheParameterForAServerThatIgnoresConditions() {
+        assertThat(doctor(location.split("\\?", -1)[0], Map.of()))
+                .matches(
+                        SERVER.has(Feature.CONDITIONAL_WRITES)
+                                ? "ok.*"
+                                : "note.*conditional-writes=false.*");
     }
 
     private static String doctor(String location, Map<String, String> changed) {
