@@ -100,7 +100,7 @@ final class GroupVerbs {
                     GroupCommand.TakeBatches.class,
                     Effect.ONCE,
                     Group.WORK,
-                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.GROUP),
+                    new Routing(Scope.PARTITION, Order.TAKE, Lane.GROUP),
                     Access.NODES,
                     ReplyForm.ENTRIES,
                     "TAKEZ <topic> <group> <maxEntries> <maxBytes> <holdMillis> <codecs> <enough>",

@@ -320,7 +320,7 @@ public enum Verb {
             Command.Health.class,
             Effect.NONE,
             Group.READ_ONLY,
-            new Routing(Scope.NODE, Order.QUERY, Lane.PARTITION),
+            new Routing(Scope.NODE, Order.QUERY, Lane.HEALTH),
             Access.TOKEN,
             ReplyForm.JSON,
             "HEALTH",

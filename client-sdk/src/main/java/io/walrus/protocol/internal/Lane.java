@@ -47,7 +47,9 @@ public enum Lane {
     /** The receiver waits for the object store, which must delay no other request. */
     OBJECT_STORE,
     /** A probe measures the link, so it must wait behind no other request. */
-    PROBE;
+    PROBE,
+    /** A health check takes a late answer for a fault, and its disk probe must delay no read. */
+    HEALTH;
 
     /**
      * Returns the lane of a request, unless it is for a restarted or an inherited group. That is

@@ -132,11 +132,7 @@ public record RoutedRequest(
      */
     public boolean isAbandoned() {
         Order order = Routing.of(command.verb()).order();
-        return (order == Order.TAKE
-                        || order == Order.GET
-                        || order == Order.WAIT
-                        || command.verb() == Verb.TAKEZ)
-                && !requester.isConnected();
+        return (order.removesEntries() || order == Order.WAIT) && !requester.isConnected();
     }
 
     /**

@@ -21,10 +21,13 @@ import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.FrameParser;
+import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.ReplyWriter;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.RequestParser;
+import io.walrus.protocol.internal.Field;
+import io.walrus.protocol.internal.Fields;
 import io.walrus.protocol.internal.Lane;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -118,6 +121,35 @@ class PeerLinksTest {
         letGo();
         org.awaitility.Awaitility.await()
                 .until(() -> await(hasty.askBriefly(peer, read)).equals(Reply.empty()));
+    }
+
+    @Test
+    void healthCheckDoesNotShareAConnectionWithForwardedRequests() throws Exception {
+        NodeMetadata peer = peer();
+        await(append(peer, bytes("a"), false));
+        answer = request -> new Reply.Json("{}");
+        await(links.askNode(peer, new Command.Metrics()));
+        await(links.askNode(peer, new Command.Health()));
+
+        assertThat(ways).hasSize(3).doesNotHaveDuplicates();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"12, false", "13, true"})
+    void fieldsAreSentOnlyIfEveryMemberCanParseThem(int level, boolean isSent) throws Exception {
+        NodeMetadata peer = peer();
+        Fields fields = Fields.NONE.with(Field.number("node.x"), 1L);
+        Command.OnTopic roll = fields.on(new PinnedCommand(3, 0, new Command.Roll("events")));
+        answer = request -> Reply.ok();
+        links.followLevel(() -> level);
+
+        await(links.ask(peer, roll));
+        await(links.askBriefly(peer, roll));
+        await(links.askReplica(peer, roll));
+        await(links.replicate(peer, roll));
+        await(links.askNode(peer, roll));
+
+        assertThat(seen).hasSize(5).containsOnly(isSent ? roll : Fields.NONE.on(roll));
     }
 
     @Test
