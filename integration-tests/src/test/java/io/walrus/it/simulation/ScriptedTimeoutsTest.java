@@ -7,6 +7,10 @@ import io.walrus.metadata.MetadataCommand.CreateTopic;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.SegmentState;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +47,34 @@ final class ScriptedTimeoutsTest {
         script.append(List.of("third"));
         assertThat(script.read(script.replicas().get(0)))
                 .containsExactly("first", "second", "third");
+    }
+
+    @Test
+    void appendThatCannotBeForwardedIsRefusedAtItsDeadline() {
+        Script.run(time, 3, this::forwardToALeaderThatRefuses);
+    }
+
+    private void forwardToALeaderThatRefuses(Script script) {
+        script.append(List.of("first"));
+        Node leader = script.replicas().get(0).running().orElseThrow();
+        leader.refusePeers(Verb.APPENDTO, ErrorCode.NO_LEADER);
+        var replies = new ArrayList<Reply>();
+
+        script.replicas()
+                .get(1)
+                .running()
+                .orElseThrow()
+                .serve(
+                        new Command.Append(Script.TOPIC, Buffer.buffer("late")),
+                        false,
+                        replies::add);
+        time.runFor(Node.RPC_MILLIS + 500);
+
+        assertThat(replies)
+                .singleElement()
+                .isInstanceOfSatisfying(
+                        Reply.Err.class,
+                        err -> assertThat(err.code()).isEqualTo(ErrorCode.NO_LEADER));
     }
 
     @Test

@@ -227,10 +227,9 @@ final class AppendQueue {
     void expire() {
         var late = new ArrayList<PendingAppend>();
         synchronized (this) {
-            boolean isMoving = movingUntilNanos - clockNanos.getAsLong() > 0;
             waiting.values().stream()
                     .takeWhile(this::isLate)
-                    .filter(append -> !isMoving || append.patienceNanos() <= 0)
+                    .filter(this::isOutOfPatience)
                     .forEach(late::add);
             late.forEach(append -> waiting.remove(append.number()));
             stopWaitingIfEmpty();
@@ -265,6 +264,18 @@ final class AppendQueue {
 
     private boolean isLate(PendingAppend append) {
         return append.deadlineNanos() - clockNanos.getAsLong() <= 0;
+    }
+
+    private boolean isOutOfPatience(PendingAppend append) {
+        return append.patienceNanos() <= 0 || movingUntilNanos - clockNanos.getAsLong() <= 0;
+    }
+
+    /** Each retry is in flight again before {@link #expire} runs, so that would never see it. */
+    private boolean hasExpiredAtItsLeader(PendingAppend refused) {
+        return currentRoute instanceof Route.Remote
+                && isLate(refused)
+                && isOutOfPatience(refused)
+                && routing.route().equals(currentRoute);
     }
 
     private static AppendResult.Failed overtaken() {
@@ -488,12 +499,15 @@ final class AppendQueue {
 
     /**
      * Keeps the entries that the leader did not store for the next leader, or refuses them if their
-     * sender finds it.
+     * sender finds it or their time is up.
      */
     private void retryRest(PendingAppend rest) {
-        boolean goesBack = rest.count() > 0 && rest.request().isRetriedBySender();
+        boolean goesBack;
         boolean again;
         synchronized (this) {
+            goesBack =
+                    rest.count() > 0
+                            && (rest.request().isRetriedBySender() || hasExpiredAtItsLeader(rest));
             inFlight--;
             if (rest.count() > 0) {
                 hasRefused = true;
