@@ -5,6 +5,7 @@ import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
 import io.walrus.protocol.internal.Lane;
 import io.walrus.protocol.internal.Order;
+import io.walrus.protocol.internal.Quiesce;
 import io.walrus.protocol.internal.Routing;
 import io.walrus.protocol.internal.Routing.Scope;
 
@@ -60,6 +61,18 @@ final class CursorVerbs {
                                     .number(it.delegation())
                                     .number(it.offset())
                                     .word(it.releases() ? "release" : "hold"));
+
+    static final VerbRow<Quiesce> QUIESCE =
+            new VerbRow<>(
+                    Quiesce.class,
+                    Effect.REPEATABLE,
+                    Group.REPLICATE,
+                    new Routing(Scope.NODE, Order.SERIAL, Lane.PARTITION),
+                    Access.NODES,
+                    ReplyForm.OK,
+                    "QUIESCE <node> <boot>",
+                    in -> new Quiesce(in.integer(), in.number()),
+                    (it, out) -> out.number(it.node()).number(it.boot()));
 
     private CursorVerbs() {}
 }

@@ -629,7 +629,11 @@ public enum Verb {
     /**
      * @hidden
      */
-    HASH(ReplicaVerbs.HASH);
+    HASH(ReplicaVerbs.HASH),
+    /**
+     * @hidden
+     */
+    QUIESCE(CursorVerbs.QUIESCE);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

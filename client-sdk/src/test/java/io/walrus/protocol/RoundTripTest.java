@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Wire.Collected;
 import io.walrus.protocol.internal.HashEntries;
+import io.walrus.protocol.internal.Quiesce;
 import io.walrus.protocol.internal.RollSegment;
 import java.util.List;
 import java.util.Map;
@@ -290,6 +291,7 @@ class RoundTripTest {
                 Combinators.combine(topic, segment, offset).as(SetAsideRequest.DeleteSetAside::new),
                 small.map(Command.Upgrade::new),
                 Arbitraries.of(true, false).map(Command.ClaimStore::new),
+                Combinators.combine(segment, offset).as(Quiesce::new),
                 Arbitraries.just(new Command.HasObject("owner/1/0/1-1-ab", 7)),
                 Arbitraries.just(new Command.ListPolicy("{\"a\": \"ö\"}")),
                 Arbitraries.just(new Command.SetPolicy("{\"a\": \"ö\"}")),

@@ -137,10 +137,8 @@ public final class LocalCluster {
      * Their files are kept.
      */
     public Future<Void> stop() {
-        // A node needs the others to serve its last streams, and to store its cursors.
-        return onEach(WalrusNode::drainStreams)
-                .compose(drained -> onEach(WalrusNode::storeCursors))
-                .compose(stored -> onEach(WalrusNode::stopAtOnce));
+        // A node needs the others to serve its last streams.
+        return onEach(WalrusNode::drainStreams).compose(drained -> onEach(WalrusNode::stopAtOnce));
     }
 
     private Future<Void> onEach(Function<WalrusNode, Future<Void>> step) {

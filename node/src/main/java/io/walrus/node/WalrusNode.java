@@ -218,10 +218,6 @@ public final class WalrusNode {
         return wiring.drainStreams();
     }
 
-    Future<Void> storeCursors() {
-        return wiring.storeCursors();
-    }
-
     boolean isVertxClosing() {
         return RunningStreams.isClosing(wiring.resources().vertx());
     }

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -107,6 +108,10 @@ class StopTest {
 
     /** Returns how many entries of a new topic a reader has received before the node stopped. */
     private static int readDuringStop(WalrusNode node, String reads) {
+        return readDuringStop(node, reads, node::stop);
+    }
+
+    private static int readDuringStop(WalrusNode node, String reads, Supplier<Future<Void>> stop) {
         int count = 0;
         try (RawClient client = RawClient.connect(node.clientPort())) {
             client.ask("REGISTER t");
@@ -114,7 +119,7 @@ class StopTest {
             List<Buffer> entries =
                     IntStream.range(0, ENTRIES).mapToObj(one -> Buffer.buffer("" + one)).toList();
             NodeFixture.await(node.client().appendBatch("t", entries));
-            Future<Void> stopped = node.stop();
+            Future<Void> stopped = stop.get();
             try {
                 while (client.ask("GET t").equals("OK " + count)) {
                     count++;
@@ -125,6 +130,29 @@ class StopTest {
             NodeFixture.await(stopped);
         }
         return count;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"at-least-once", "at-most-once"})
+    void stopOfAWholeClusterNeitherSkipsNorRepeatsForAReaderThatKeepsReading(String reads)
+            throws IOException {
+        Vertx vertx = Vertx.vertx();
+        try {
+            LocalCluster first = LocalCluster.create(vertx, dir, 3, 0, draft -> {});
+            NodeFixture.await(first.start());
+            int next = readDuringStop(first.nodes().get(0), reads, first::stop);
+
+            LocalCluster second = LocalCluster.create(vertx, dir, 3, 0, draft -> {});
+            NodeFixture.await(second.start());
+            try (RawClient client = RawClient.connect(second.nodes().get(0).clientPort())) {
+                client.ask("PUT t " + ENTRIES);
+                assertThat(client.ask("GET t")).isEqualTo("OK " + next);
+            } finally {
+                NodeFixture.await(second.stop());
+            }
+        } finally {
+            NodeFixture.await(vertx.close());
+        }
     }
 
     @Test

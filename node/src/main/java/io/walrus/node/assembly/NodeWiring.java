@@ -343,7 +343,12 @@ public final class NodeWiring {
                         (listener, port) -> {
                             var verticle =
                                     new ProtocolVerticle(
-                                            limits, port, open, clientConnections, clockNanos);
+                                            limits,
+                                            port,
+                                            open,
+                                            clientConnections,
+                                            options.rpcTimeoutMillis(),
+                                            clockNanos);
                             if (listener.isDefault()) {
                                 ofDefault.add(verticle);
                             }
@@ -617,22 +622,14 @@ public final class NodeWiring {
         if (membership == null) {
             return Future.succeededFuture();
         }
-        // A handover stores a topic's cursor too, but there may be no node to hand over to.
-        Future<Void> cursorsStored = storeCursors();
+
         // Share consumers drop their acknowledgements once they see another leader.
         CompletionStage<Void> transferred =
                 plane.requests()
                         .leaderPins()
                         .pauseAll(scheduler, SHARE_ACKS_MILLIS_MAX)
                         .thenCompose(paused -> membership.transferBeforeStop());
-        return Future.fromCompletionStage(transferred, vertx.getOrCreateContext())
-                .eventually(() -> cursorsStored)
-                .otherwiseEmpty();
-    }
-
-    /** See {@link RoutingVerticle#storeCursors}. */
-    public Future<Void> storeCursors() {
-        return routing == null ? Future.succeededFuture() : routing.storeCursors();
+        return Future.fromCompletionStage(transferred, vertx.getOrCreateContext()).otherwiseEmpty();
     }
 
     private Future<String> deployConsole(Deployable verticle, ThreadingModel model) {
@@ -653,6 +650,7 @@ public final class NodeWiring {
         Future<Void> returned = awaitAtMost(SHARE_RETURN_MILLIS_MAX, kafka.closeShareSessions());
         return parts.stop(NodeParts.Stage.SERVICES)
                 .eventually(() -> returned)
+                .eventually(this::quiesceCursors)
                 .eventually(this::stopMaintenance)
                 .eventually(() -> parts.stop(NodeParts.Stage.CONSOLE))
                 .eventually(() -> parts.stop(NodeParts.Stage.LISTENERS))
@@ -693,6 +691,10 @@ public final class NodeWiring {
                         vertx.getOrCreateContext())
                 .<Void>mapEmpty()
                 .otherwiseEmpty();
+    }
+
+    private Future<Void> quiesceCursors() {
+        return routing == null ? Future.succeededFuture() : routing.quiesceCursors();
     }
 
     private Future<Void> stopMaintenance() {

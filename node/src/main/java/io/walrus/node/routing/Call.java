@@ -15,6 +15,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Verb;
 import io.walrus.protocol.internal.Fields;
 import io.walrus.protocol.internal.Lane;
 import java.util.Optional;
@@ -284,7 +285,9 @@ public final class Call<T> {
         return Lane.of(request.command());
     }
 
+    /** A stop waits for the requests at shared cursors, so those must not wait for a leader. */
     public boolean hasTime() {
-        return request.deadlineNanos() - router.clock.nanoTime() > 0;
+        return request.deadlineNanos() - router.clock.nanoTime() > 0
+                && !(router.isStopping() && request.verb().group() == Verb.Group.SHARED_CURSOR);
     }
 }

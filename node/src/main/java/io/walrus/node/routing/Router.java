@@ -270,6 +270,10 @@ public final class Router {
         }
     }
 
+    boolean isStopping() {
+        return waiters.isStopping();
+    }
+
     void retryLater(RoutedRequest request, Route<?> route) {
         whenRetryIsDue(request, () -> attempt(request, route));
     }

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Requests do not pass through this verticle's event loop. Each connection calls the data plane
  * on its own thread, so routing needs no thread switch.
  *
- * <p>Deploy one instance, after storage and metadata are open. A node stops it in three steps,
+ * <p>Deploy one instance, after storage and metadata are open. A node stops it in four steps,
  * because its listeners need the routing until they have closed: {@link #stopWaiting}, {@link
- * #stopMaintenance} and the undeployment. Any thread may call.
+ * #quiesceCursors}, {@link #stopMaintenance} and the undeployment. Any thread may call.
  */
 public final class RoutingVerticle extends VerticleBase {
 
@@ -34,9 +34,7 @@ public final class RoutingVerticle extends VerticleBase {
     public record Parts(
             Maintenance maintenance,
             Waiters waiters,
-            Supplier<CompletionStage<Void>> storeCursors) {}
-
-    private static final long CURSORS_MILLIS_MAX = 2_000;
+            Supplier<CompletionStage<Void>> quiesceCursors) {}
 
     private final MetadataService metadata;
     private final RoutingOptions options;
@@ -95,16 +93,16 @@ public final class RoutingVerticle extends VerticleBase {
     }
 
     /**
-     * Stores the at-least-once cursors, and never fails. A stop does this first, while other nodes
-     * that stop too can still confirm it, and again after the last read.
+     * Lets the shared cursors that need this node finish their reads, here and on other nodes. It
+     * never fails, and waits at most as long as a request does.
      */
-    public Future<Void> storeCursors() {
+    public Future<Void> quiesceCursors() {
         if (plane == null) {
             return Future.succeededFuture();
         }
-        CompletableFuture<Void> stored = plane.storeCursors().get().toCompletableFuture();
+        CompletableFuture<Void> idle = plane.quiesceCursors().get().toCompletableFuture();
         return Future.fromCompletionStage(
-                        stored.orTimeout(CURSORS_MILLIS_MAX, TimeUnit.MILLISECONDS))
+                        idle.orTimeout(options.rpcTimeoutMillis(), TimeUnit.MILLISECONDS))
                 .otherwiseEmpty();
     }
 
@@ -130,7 +128,7 @@ public final class RoutingVerticle extends VerticleBase {
     @Override
     public Future<?> stop() {
         stopWaiting();
-        return stopMaintenance().eventually(this::storeCursors).eventually(this::closePeers);
+        return stopMaintenance().eventually(this::closePeers);
     }
 
     private Future<Void> closePeers() {

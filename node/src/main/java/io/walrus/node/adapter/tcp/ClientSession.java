@@ -596,6 +596,12 @@ final class ClientSession {
         mayConsume = false;
     }
 
+    /** Whether a request at a shared cursor has started, and has no reply yet. */
+    boolean awaitsSharedCursor() {
+        return unanswered.stream()
+                .anyMatch(batch -> batch.group == Verb.Group.SHARED_CURSOR && !batch.isSettled());
+    }
+
     /** Whether closing now could lose entries that a shared cursor has passed. */
     boolean isConsuming() {
         return (hasConsumed && unsentBytes > 0)

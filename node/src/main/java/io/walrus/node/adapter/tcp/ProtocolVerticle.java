@@ -47,6 +47,7 @@ public final class ProtocolVerticle extends VerticleBase {
     private final Services services;
 
     private final ConnectionCounts counts;
+    private final long rpcMillis;
     private final LongSupplier clockNanos;
     private final Set<ClientSession> sessions = new HashSet<>();
     private NetServer server;
@@ -62,17 +63,20 @@ public final class ProtocolVerticle extends VerticleBase {
      * @param port the port to share
      * @param services where requests are sent
      * @param counts counts the connections of all instances of a node
+     * @param rpcMillis how long a stop waits for a read that was forwarded to a shared cursor
      */
     public ProtocolVerticle(
             ProtocolOptions options,
             ListeningPort port,
             Services services,
             ConnectionCounts counts,
+            long rpcMillis,
             LongSupplier clockNanos) {
         this.options = options;
         this.port = port;
         this.services = services;
         this.counts = counts;
+        this.rpcMillis = rpcMillis;
         this.clockNanos = clockNanos;
     }
 
@@ -220,13 +224,15 @@ public final class ProtocolVerticle extends VerticleBase {
     public Future<?> stop() {
         isStopping = true;
         sessions.forEach(ClientSession::stopConsuming);
-        return awaitConsumers(CONSUMERS_MILLIS_MAX).eventually(server::close);
+        return awaitNone(ClientSession::awaitsSharedCursor, rpcMillis)
+                .compose(read -> awaitNone(ClientSession::isConsuming, CONSUMERS_MILLIS_MAX))
+                .eventually(server::close);
     }
 
-    private Future<Void> awaitConsumers(long millisLeft) {
-        return millisLeft > 0 && sessions.stream().anyMatch(ClientSession::isConsuming)
+    private Future<Void> awaitNone(Predicate<ClientSession> isBusy, long millisLeft) {
+        return millisLeft > 0 && sessions.stream().anyMatch(isBusy)
                 ? vertx.timer(CONSUMERS_CHECK_MILLIS)
-                        .compose(due -> awaitConsumers(millisLeft - CONSUMERS_CHECK_MILLIS))
+                        .compose(due -> awaitNone(isBusy, millisLeft - CONSUMERS_CHECK_MILLIS))
                 : Future.succeededFuture();
     }
 }

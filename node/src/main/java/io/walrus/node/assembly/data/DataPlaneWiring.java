@@ -28,6 +28,7 @@ import io.walrus.node.adapter.verb.RetentionHandlers;
 import io.walrus.node.adapter.verb.ScrubHandlers;
 import io.walrus.node.adapter.verb.SetAsideHandlers;
 import io.walrus.node.adapter.verb.SharedCursorHandlers;
+import io.walrus.node.adapter.verb.StopHandlers;
 import io.walrus.node.adapter.verb.TopicHandlers;
 import io.walrus.node.adapter.verb.TransactionHandlers;
 import io.walrus.node.adapter.verb.VerbTable;
@@ -417,6 +418,7 @@ public final class DataPlaneWiring {
                 new StoreRegistration(self.nodeId(), metadata, store.remote(), scheduler);
 
         var groupHandlers = new GroupHandlers(groups, routedGroups, queues, router, clockNanos);
+        var stops = new StopHandlers(self, metadata, peers, cursors, liveNodes);
         var table = new VerbTable(router.routes());
         table.fill(
                 waits,
@@ -424,6 +426,7 @@ public final class DataPlaneWiring {
                 new ReadHandlers(metadata, store.reads(), store.keys(), reads, dumps, routedReads),
                 new OffsetHandlers(offsets),
                 new SharedCursorHandlers(cursors, new CursorSkip(metadata, cursors, reads, bounds)),
+                stops,
                 new NamedCursorHandlers(named, delegations),
                 groupHandlers,
                 new CommitHandlers(kafkaGroups),
@@ -553,7 +556,7 @@ public final class DataPlaneWiring {
                         named);
         this.membership =
                 new RaftMembershipChanges.Parts(drain, transfer, replication, losses, store);
-        this.routing = new RoutingVerticle.Parts(maintenance, waiters, cursors::storeAll);
+        this.routing = new RoutingVerticle.Parts(maintenance, waiters, stops::quiesce);
     }
 
     public NativeVerbs verbs() {

@@ -41,6 +41,11 @@ final class CursorSource implements SharedCursor.Source {
         CompletionStage<CursorPosition> place(int term);
 
         CompletionStage<Void> move(int term, CursorPosition place);
+
+        /** See {@link SharedCursor.Source#isStopping}. */
+        default boolean isStopping() {
+            return false;
+        }
     }
 
     private final StoredTopic topic;
@@ -161,6 +166,11 @@ final class CursorSource implements SharedCursor.Source {
         return !found.entries().isEmpty() || term() == term
                 ? CompletableFuture.completedFuture(found)
                 : CompletableFuture.failedFuture(new NotOwnerException(topic.name(), ""));
+    }
+
+    @Override
+    public boolean isStopping() {
+        return store.isStopping();
     }
 
     @Override

@@ -64,6 +64,11 @@ public final class SharedCursor {
 
         /** How many entries between two places are not kept any more. */
         long removedBetween(CursorPosition from, CursorPosition next);
+
+        /** Whether a planned stop could leave a new position unconfirmed. */
+        default boolean isStopping() {
+            return false;
+        }
     }
 
     @FunctionalInterface
@@ -314,7 +319,7 @@ public final class SharedCursor {
                         : EntryCollector.of(EntryForm.PAYLOAD, wanted, first.bytesMax());
         return at.thenCompose(from -> source.read(term, from, collector))
                 .thenApply(found -> found.first(wantedBy(stillThere(served))))
-                .thenCompose(found -> store(found, storesFirst))
+                .thenCompose(found -> take(found, first.takes(), storesFirst))
                 .whenComplete(
                         (found, failure) -> {
                             if (failure == null) {
@@ -421,8 +426,17 @@ public final class SharedCursor {
         }
     }
 
-    private CompletionStage<ReadBatch> store(ReadBatch found, boolean takes) {
-        return takes && !found.entries().isEmpty()
+    /** This is the last moment at which a read can be refused without losing its entries. */
+    private CompletionStage<ReadBatch> take(ReadBatch found, boolean takes, boolean storesFirst) {
+        if (!takes || found.entries().isEmpty()) {
+            return CompletableFuture.completedFuture(found);
+        }
+        if (source.isStopping()) {
+            return CompletableFuture.failedFuture(
+                    Reason.NOT_LEADER.refusal(
+                            "the shared cursor cannot move while its leader or most of its replicas are stopping; try again"));
+        }
+        return storesFirst
                 ? source.moveCursor(term, found.next()).thenApply(stored -> found)
                 : CompletableFuture.completedFuture(found);
     }

@@ -3,8 +3,10 @@ package io.walrus.node.operation.cursor;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
+import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
@@ -48,6 +50,9 @@ public final class SharedCursors implements Rollover.Cursors, MaintainedPart {
 
     /** Frozen cursors. */
     private final Set<StoredTopic> frozen = ConcurrentHashMap.newKeySet();
+
+    /** For each node, its latest run that has announced a stop. */
+    private final Map<Integer, NodeMetadata> stopping = new ConcurrentHashMap<>();
 
     /**
      * @param nodeRule the read rule of topics that have none of their own
@@ -112,18 +117,53 @@ public final class SharedCursors implements Rollover.Cursors, MaintainedPart {
         return (rule == ReadRule.AS_NODE ? nodeRule : rule) == ReadRule.AT_LEAST_ONCE;
     }
 
-    /** Stores the positions of all at-least-once cursors now, and completes once all were tried. */
-    public CompletionStage<Void> storeAll() {
-        // A cursor stores its position before any move, even one that changes nothing.
+    /**
+     * Notes that a run of a node, which may be this one, is about to stop. From now on, the cursors
+     * that need it give out no entries. Completes when they have ended their current steps and have
+     * tried to store their positions.
+     */
+    public CompletionStage<Void> quiesce(int node, long boot) {
+        metadata.view()
+                .node(node)
+                .filter(run -> run.boot() == boot)
+                .ifPresent(run -> stopping.put(node, run));
         return CompletableFuture.allOf(
                 cursors.values().stream()
-                        .filter(held -> isAtLeastOnce(held.topic()))
-                        .map(
-                                held ->
-                                        held.cursor()
-                                                .move(() -> CompletableFuture.completedStage(true))
-                                                .toCompletableFuture())
+                        .filter(held -> needsStoppingNode(held.topic()))
+                        .map(held -> awaitStored(held.cursor()))
                         .toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** A cursor stores its position before any move, even one that changes nothing. */
+    private static CompletableFuture<?> awaitStored(SharedCursor cursor) {
+        cursor.refuseExpired();
+        return cursor.move(() -> CompletableFuture.completedStage(true))
+                .exceptionally(frozen -> false)
+                .toCompletableFuture();
+    }
+
+    /** Whether a node has announced its stop, and has not started since. */
+    public boolean isStopping(int node) {
+        NodeMetadata run = stopping.get(node);
+        return run != null && metadata.view().node(node).filter(run::equals).isPresent();
+    }
+
+    private boolean needsStoppingNode(StoredTopic topic) {
+        return !stopping.isEmpty()
+                && known(topic)
+                        .map(TopicMetadata::lastSegment)
+                        .filter(this::needsStoppingNode)
+                        .isPresent();
+    }
+
+    private boolean needsStoppingNode(SegmentMetadata open) {
+        long staying =
+                open.replicas().stream()
+                        .filter(node -> !isStopping(node) && !replicas.isDown(node))
+                        .count();
+        return isStopping(open.leaderNode())
+                || (staying < open.ackQuorum()
+                        && open.replicas().stream().anyMatch(this::isStopping));
     }
 
     /** Stores positions that are behind, and refuses readers of frozen cursors whose time is up. */
@@ -231,6 +271,11 @@ public final class SharedCursors implements Rollover.Cursors, MaintainedPart {
         @Override
         public CompletionStage<Void> move(int term, CursorPosition place) {
             return replicas.moveCursor(topic, term, place);
+        }
+
+        @Override
+        public boolean isStopping() {
+            return needsStoppingNode(topic);
         }
     }
 }

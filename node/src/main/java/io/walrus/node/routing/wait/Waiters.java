@@ -145,11 +145,12 @@ public final class Waiters implements MaintainedPart {
     @Override
     public void onSweep(ViewChange topics) {}
 
-    /** Wakes the long polls, so that they do not delay a shutdown. */
+    /** Wakes the long polls and the retries, so that they do not delay a shutdown. */
     @Override
     public void stop() {
         isStopping = true;
         signalAll(Event.ENTRIES);
+        signalAll(Event.LEADER);
     }
 
     /** Whether long polls must end instead of waiting. */

@@ -130,6 +130,11 @@ public final class Replication implements Replicas, MaintainedPart {
         recoveries.monitor();
     }
 
+    /** Whether a node has not answered its last request, and is not live either. */
+    public boolean isDown(int node) {
+        return links.isSilent(node) && !liveNodes.get().contains(node);
+    }
+
     /** Moves the recovery of a topic to the front of the queue, because a client waits for it. */
     public void hurry(String topic) {
         recoveries.hurry(topic);
