@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Wire.Collected;
 import io.walrus.protocol.internal.HashEntries;
+import io.walrus.protocol.internal.Field;
+import io.walrus.protocol.internal.Fields;
 import io.walrus.protocol.internal.Quiesce;
 import io.walrus.protocol.internal.RollSegment;
 import java.util.List;
@@ -34,6 +36,21 @@ class RoundTripTest {
         assertThat(first.size() + second.size()).isEqualTo(commands.size());
         assertThat(first).isEqualTo(commands.subList(0, first.size()));
         assertThat(second).isEqualTo(commands.subList(first.size(), commands.size()));
+    }
+
+    @Property(tries = 300)
+    void anyCommandCarriesFields(@ForAll("command") Command command, @ForAll long value) {
+        Field<Long> field = Field.number("value");
+        Command sent = Fields.NONE.with(field, value).askingFor(Field.bytes("digest")).on(command);
+        Buffer frame = Buffer.buffer();
+        CommandWriter.append(frame, sent);
+
+        List<Request> received = new RequestParser(FrameParser.FRAME_BYTES_MAX).parse(frame);
+
+        assertThat(received).containsExactly(sent);
+        assertThat(((Command) received.get(0)).unpinned()).isEqualTo(command.unpinned());
+        assertThat(Fields.of(received.get(0)).get(field)).contains(value);
+        assertThat(frame.length() - 4L).isLessThanOrEqualTo(CommandWriter.bodyBytesMax(sent));
     }
 
     @Property(tries = 500)

@@ -21,6 +21,8 @@ final class ScriptedStopsTest {
     private static final List<String> ENTRIES =
             IntStream.range(0, 40).mapToObj(Integer::toString).toList();
 
+    private static final int PATIENCE_MILLIS = 10_000;
+
     private final Timeline time = new Timeline(1, Optional.empty());
     private final List<String> received = new ArrayList<>();
 
@@ -126,17 +128,28 @@ final class ScriptedStopsTest {
         script.clients.insist(new Command.Reads(Script.TOPIC, rule));
         script.append(ENTRIES);
         List<Machine> replicas = script.replicas();
-        script.clients.repeat(0, () -> get(script, replicas.get(0)));
+        script.clients.repeat(1, () -> get(script, replicas.get(0)));
         while (received.size() < 5) {
             time.runFor(1);
         }
         return replicas;
     }
 
+    /** The usual clients give up after two seconds, and would lose the entry of a slow read. */
     private Future<Reply> get(Script script, Machine through) {
-        return script.clients
-                .connect(through)
-                .send(new Command.Get(Script.TOPIC))
+        var get = new Command.Get(Script.TOPIC);
+        return through.listening()
+                .map(
+                        node ->
+                                new Socket(
+                                                script.cluster.network,
+                                                Network.CLIENTS,
+                                                time::afterMillis,
+                                                node,
+                                                PATIENCE_MILLIS)
+                                        .send(get))
+                .orElseGet(() -> Socket.refused(time::afterMillis))
+                .otherwise(Reply.empty())
                 .onSuccess(
                         reply -> {
                             if (reply instanceof Reply.OkPayload entry) {

@@ -8,6 +8,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import io.walrus.client.OffsetRange;
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataCommand.RegisterNode;
@@ -24,9 +25,10 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.FrameParser;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
-import io.walrus.protocol.ReplyWriter;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.RequestParser;
+import io.walrus.protocol.internal.Field;
+import io.walrus.protocol.internal.Fields;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +49,9 @@ final class RoutedDataPlaneTest {
                     reply -> {
                         throw new AssertionError("decoded");
                     });
+
+    private static final Field<Long> QUESTION = Field.number("question");
+    private static final Field<Long> ANSWER = Field.number("answer");
 
     private OneRouter node;
     private DataPlane plane;
@@ -98,6 +103,20 @@ final class RoutedDataPlaneTest {
         request.perhapsDone().answer().complete(NEVER_ENCODED, 7L);
 
         assertThat(result).isCompletedWithValue(7L);
+    }
+
+    @Test
+    void forwardedRequestKeepsItsFieldsAndGetsThoseOfTheReply() {
+        node.metadata.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.INTEGRITY));
+        Fields fields = Fields.NONE.with(QUESTION, 7L).askingFor(ANSWER);
+        var reply = new CompletableFuture<Reply>();
+
+        node.plane
+                .verbs()
+                .answer(fields.on(new Command.Roll("there@0")), false, () -> true, reply::complete);
+
+        assertThat(ended(reply).result()).isEqualTo(Reply.ok());
+        assertThat(fields.answerTo(ANSWER)).contains(8L);
     }
 
     @Test
@@ -159,10 +178,15 @@ final class RoutedDataPlaneTest {
         socket.handler(
                 bytes -> {
                     Buffer replies = Buffer.buffer();
-                    parser.parse(bytes)
-                            .forEach(request -> ReplyWriter.append(replies, replyTo(request)));
+                    parser.parse(bytes).forEach(request -> writeReply(replies, request));
                     socket.write(replies);
                 });
+    }
+
+    private void writeReply(Buffer out, Request request) {
+        Fields fields = Fields.of(request);
+        fields.get(QUESTION).ifPresent(asked -> fields.answer(ANSWER, asked + 1));
+        fields.writeReply(out, replyTo(request));
     }
 
     private Reply replyTo(Request request) {

@@ -10,6 +10,8 @@ import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Field;
+import io.walrus.protocol.internal.Fields;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -39,6 +41,24 @@ final class BulkRequestsTest {
                         entries().stream()
                                 .flatMap(entry -> BulkFormat.replyIn(entry, Verb.COPY).stream()))
                 .containsExactly(Reply.ok(), Reply.Err.unknownTopic("b"));
+    }
+
+    @Test
+    void replyInsideBulkAndOnItsOwnHasTheFieldsThatWereAskedFor() {
+        Field<Long> digest = Field.number("node.digest");
+        receive(
+                BulkFormat.of(
+                        List.of(Fields.NONE.askingFor(digest).on(new Command.Copy("a", 1, 2, 3)))));
+        Fields.of(routed.get(0)).answer(digest, 5L);
+        pending.get(0).accept(Reply.ok());
+        var alone = new RequestBatch(Verb.Group.REPLICATE, List.of(routed.get(0)));
+        alone.settle(0, Reply.ok());
+        Buffer frame = Buffer.buffer();
+        alone.writeReady(frame);
+
+        assertThat(entries()).containsExactly(Buffer.buffer("WITH node.digest=5 OK"));
+        assertThat(frame.getString(Integer.BYTES, frame.length()))
+                .isEqualTo("WITH node.digest=5 OK");
     }
 
     @Test

@@ -12,6 +12,8 @@ import io.walrus.node.security.access.NewToken;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.Field;
+import io.walrus.protocol.internal.Fields;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Requests with the prefix FOR, sent to real nodes. */
+/** Requests with the prefixes FOR and WITH, sent to real nodes. */
 @Tag("slow")
 class PinnedWireTest {
 
@@ -75,6 +77,21 @@ class PinnedWireTest {
             assertThat(admin.ask("GROUP t g")).contains("\"taken\":0");
             assertThat(admin.ask(current + "APPENDP t 1 7 0 " + ONE_ENTRY)).isEqualTo("OK 1 1");
             assertThat(admin.ask(current + "GET t")).isEqualTo("OK a");
+        }
+    }
+
+    @Test
+    void clientMayAddFieldsExceptThoseOfNodes(@TempDir Path dir) {
+        try (NodeFixture node = NodeFixture.start(dir);
+                RawClient wire = node.connect()) {
+            ok(wire, "REGISTER t", "WITH later=1 PUT t a");
+            Command get = Fields.NONE.with(Field.number("later"), 1L).on(new Command.Get("t"));
+
+            assertThat(wire.ask("HELLO")).contains("\"prefixes\":[\"FOR\",\"WITH\"]");
+            refused(wire, "WITH a=1,node.later=1 ", "FORBIDDEN", "GET t", "PUT t b", "METRICS");
+            refused(wire, "FOR 0 0 WITH node.later=? ", "FORBIDDEN", "GET t");
+            assertThat(NodeFixture.await(node.node().client().send(get)))
+                    .isEqualTo(new Reply.OkPayload(Buffer.buffer("a")));
         }
     }
 

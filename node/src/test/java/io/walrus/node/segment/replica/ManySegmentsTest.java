@@ -21,6 +21,9 @@ import io.walrus.node.task.Throttle;
 import io.walrus.protocol.BulkFormat;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Request;
+import io.walrus.protocol.internal.Field;
+import io.walrus.protocol.internal.Fields;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,10 +33,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Node 1 has work for many segments. The test decides when and how node 2 answers. */
 @Tag("slow")
@@ -82,6 +88,37 @@ final class ManySegmentsTest {
                 .extracting(CompletableFuture::isDone)
                 .containsExactly(true, false, false, true);
         assertThat(sent.get(3).command().unpinned()).isEqualTo(new Command.Copy("t2", 1, 1, 1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {FeatureLevel.RESILIENCE, FeatureLevel.INTEGRITY})
+    void requestsInsideBulkHaveTheirOwnFieldsIfEveryMemberCanParseThem(int level) {
+        metadata.apply(new MetadataCommand.UseFeatureLevel(level));
+        NodeMetadata two = metadata.view().node(2).orElseThrow();
+        Field<Long> digest = Field.number("node.digest");
+        Fields asking = Fields.NONE.askingFor(digest);
+        var copy = new Command.Copy("t", 1, 1, 1);
+        Stream.of(copy, copy, copy, asking.on(copy)).forEach(one -> sender.send(two, one));
+        sent.get(0).reply().complete(Reply.ok());
+
+        List<Request> inside = BulkFormat.requestsIn((Command.Bulk) sent.get(2).command());
+        sent.get(2)
+                .reply()
+                .complete(
+                        new Reply.Entries(
+                                List.of(
+                                        Buffer.buffer("OK"),
+                                        Buffer.buffer(
+                                                level == FeatureLevel.INTEGRITY
+                                                        ? "WITH node.digest=5 OK"
+                                                        : "OK"))));
+
+        if (level == FeatureLevel.INTEGRITY) {
+            assertThat(inside).containsExactly(copy, asking.on(copy));
+            assertThat(asking.answerTo(digest)).contains(5L);
+        } else {
+            assertThat(inside).containsExactly(copy, copy);
+        }
     }
 
     @Test
