@@ -12,8 +12,8 @@ import java.util.function.Function;
 
 /**
  * The first word of a request. Each constant defines the request's {@link Command}, its syntax, the
- * form of its reply, the right that it needs, the effect of repeating it, and which requests it may
- * run concurrently with.
+ * form of its reply, the right that it needs, the effect of repeating it, where it is sent, and
+ * which requests it may run concurrently with.
  *
  * <p>The name of the constant is sent on the wire, and consists of at most eight upper-case ASCII
  * letters.

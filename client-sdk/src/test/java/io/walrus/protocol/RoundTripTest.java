@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Wire.Collected;
-import io.walrus.protocol.internal.HashEntries;
 import io.walrus.protocol.internal.Field;
 import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.HashEntries;
 import io.walrus.protocol.internal.Quiesce;
 import io.walrus.protocol.internal.RollSegment;
 import java.util.List;

@@ -52,7 +52,7 @@ public enum Order {
         return this == TAKE || this == TAKE_ANY;
     }
 
-    /** Returns whether entries are lost or hidden for a while if nobody receives the reply. */
+    /** Returns whether entries are lost or hidden for a while if the reply is not delivered. */
     public boolean removesEntries() {
         return isTake() || this == GET;
     }
