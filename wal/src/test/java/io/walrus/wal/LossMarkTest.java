@@ -2,6 +2,7 @@ package io.walrus.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.format.DirectoryFormat;
 import io.walrus.wal.format.LogLayout;
@@ -9,6 +10,7 @@ import io.walrus.wal.format.RunRecord;
 import io.walrus.wal.health.LossMark;
 import io.walrus.wal.health.LossMark.Cause;
 import io.walrus.wal.health.LossMark.Loss;
+import io.walrus.wal.sim.ChangedDisk;
 import io.walrus.wal.sim.DiskCall;
 import io.walrus.wal.sim.SimulatedDisk;
 import java.io.IOException;
@@ -135,6 +137,20 @@ class LossMarkTest {
         reopened.wal.lossMark().clear(reopened.loss().orElseThrow());
 
         assertThat(reopened.loss()).isEmpty();
+    }
+
+    @Test
+    void fullCopyOnWriteDiskRefusesOnlyALogWhoseMarkIsObserved() {
+        SteppedLog log = unsynced();
+        SimulatedDisk cut = log.disk.crashKeeping(true);
+        Disk full = ChangedDisk.withoutSpaceToRewrite(cut, FORMAT);
+        LossMark.Observer observer = mark -> {};
+
+        assertThat(LogOnDisk.refused(() -> Wal.open(log.options.observer(observer), full)).kind())
+                .isEqualTo(WalException.Kind.FULL);
+        Wal.open(log.options, full).close();
+
+        assertThat(log.openOn(cut).cause()).contains(Cause.UNSYNCED);
     }
 
     @Test

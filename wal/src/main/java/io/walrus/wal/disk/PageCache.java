@@ -1,7 +1,6 @@
 package io.walrus.wal.disk;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,6 +20,9 @@ final class PageCache {
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
     private static final List<String> FILE_SYSTEMS = List.of("ext4", "xfs");
 
+    /** Odd, so that a multiplication by it keeps different values apart. */
+    private static final long MIXER = 0x9e37_79b9_7f4a_7c15L;
+
     private PageCache() {}
 
     static OptionalLong idOf(Path dir) {
@@ -29,11 +31,10 @@ final class PageCache {
             if (mount.isEmpty()) {
                 return mount;
             }
-            String parts = Files.readString(BOOT_ID) + mount.getAsLong() + " " + inodeOf(dir);
-            UUID hash = UUID.nameUUIDFromBytes(parts.getBytes(StandardCharsets.UTF_8));
-            return OptionalLong.of(hash.getMostSignificantBits() ^ hash.getLeastSignificantBits());
-        } catch (IOException | UnsupportedOperationException | InternalError unknown) {
-            // The last one is how a JVM without MD5 refuses the hash.
+            UUID boot = UUID.fromString(Files.readString(BOOT_ID).strip());
+            long id = boot.getMostSignificantBits() ^ boot.getLeastSignificantBits();
+            return OptionalLong.of((id * MIXER + mount.getAsLong()) * MIXER + inodeOf(dir));
+        } catch (IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
             return OptionalLong.empty();
         }
     }

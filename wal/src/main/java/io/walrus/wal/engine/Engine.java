@@ -222,7 +222,7 @@ public final class Engine {
         Engine engine = null;
         try {
             Path dir = options.directory();
-            LossMark loss = LossMark.open(disk, dir, options.clock());
+            LossMark loss = LossMark.open(disk, options);
             catalog = Catalog.open(disk, dir, options.clock().millis(), loss);
             cursors = CursorStore.open(disk, dir, catalog.cursorSlotsInUse());
             recovery = new LogRecovery(options, disk, loss, catalog, cursors);

@@ -2,9 +2,11 @@ package io.walrus.wal.health;
 
 import io.walrus.wal.WalException;
 import io.walrus.wal.WalObserver;
+import io.walrus.wal.WalOptions;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.disk.DiskFiles;
+import io.walrus.wal.disk.FullDisk;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.format.RunRecord;
 import io.walrus.wal.format.RunRecord.Run;
@@ -64,6 +66,7 @@ public final class LossMark implements Finding.Judge {
     private final Disk disk;
     private final Path dir;
     private final Clock clock;
+    private final boolean isObserved;
 
     /** Whether the page cache is known to have kept every write of the previous run. */
     private final boolean isCacheIntact;
@@ -73,10 +76,11 @@ public final class LossMark implements Finding.Judge {
     private boolean isRunning;
     private boolean isReleased;
 
-    private LossMark(Disk disk, Path dir, Clock clock, RunRecord record) {
+    private LossMark(Disk disk, WalOptions options, RunRecord record) {
         this.disk = disk;
-        this.dir = dir;
-        this.clock = clock;
+        this.dir = options.directory();
+        this.clock = options.clock();
+        this.isObserved = options.observer() instanceof Observer;
         this.record = record;
         this.isCacheIntact = hasSameCache() && !FailureMark.isIn(disk, dir);
     }
@@ -115,10 +119,11 @@ public final class LossMark implements Finding.Judge {
     // ---- for the engine
 
     /** Reads the mark of a locked directory, and sets it if the previous run's end requires it. */
-    public static LossMark open(Disk disk, Path dir, Clock clock) throws IOException {
+    public static LossMark open(Disk disk, WalOptions options) throws IOException {
         Optional<RunRecord> found =
-                RunRecord.in(DiskFiles.readAll(disk, dir.resolve(LogLayout.FORMAT)));
-        var mark = new LossMark(disk, dir, clock, found.orElse(RunRecord.NONE));
+                RunRecord.in(
+                        DiskFiles.readAll(disk, options.directory().resolve(LogLayout.FORMAT)));
+        var mark = new LossMark(disk, options, found.orElse(RunRecord.NONE));
         if (found.isEmpty()) {
             mark.set(Cause.DAMAGE);
         }
@@ -129,7 +134,9 @@ public final class LossMark implements Finding.Judge {
     private void judgePreviousRun() throws IOException {
         Run run = record.run();
         if (run == Run.CACHED && !isCacheIntact) {
-            set(hasSameCache() ? Cause.FAILED_SYNC : Cause.UNSYNCED);
+            isSetByThisOpening =
+                    storeUnlessFull(
+                            withNewLoss(hasSameCache() ? Cause.FAILED_SYNC : Cause.UNSYNCED));
         } else if ((run == Run.UNRECORDED || run == Run.CLOSED) && hasJournal()) {
             // Only each() leaves a journal, whichever release ran.
             store(record.with(Run.JOURNALED, 0));
@@ -153,11 +160,15 @@ public final class LossMark implements Finding.Judge {
     /** Durably sets the mark. All that one opening finds is one loss. */
     private synchronized void set(Cause cause) throws IOException {
         if (!isSetByThisOpening) {
-            // The clock keeps the ids apart if the record itself was lost.
-            long id = Math.max(record.lossId() + 1, clock.millis());
-            store(record.withLoss(CAUSES.indexOf(cause) + 1, id));
+            store(withNewLoss(cause));
             isSetByThisOpening = true;
         }
+    }
+
+    private RunRecord withNewLoss(Cause cause) {
+        // The clock keeps the ids apart if the record itself was lost.
+        long id = Math.max(record.lossId() + 1, clock.millis());
+        return record.withLoss(CAUSES.indexOf(cause) + 1, id);
     }
 
     /**
@@ -219,14 +230,14 @@ public final class LossMark implements Finding.Judge {
      *     it is acknowledged
      */
     public synchronized void beginRun(boolean isJournaled) throws IOException {
-        store(record.with(isJournaled ? Run.JOURNALED : Run.CACHED, pageCacheId()));
+        storeUnlessFull(record.with(isJournaled ? Run.JOURNALED : Run.CACHED, pageCacheId()));
         isRunning = true;
     }
 
     /** Records that everything is durable. After a failed opening, that is not known. */
     public synchronized void endRun() throws IOException {
         if (isRunning) {
-            store(record.with(Run.CLOSED, 0));
+            storeUnlessFull(record.with(Run.CLOSED, 0));
         }
     }
 
@@ -242,6 +253,25 @@ public final class LossMark implements Finding.Judge {
 
     public synchronized void replaceFormatFile(Replacement replacement) throws IOException {
         replacement.run(record);
+    }
+
+    /**
+     * A copy-on-write file system needs space even for this. If nobody relies on the mark, that
+     * must not keep the log from being opened and emptied.
+     *
+     * @return whether the record is durable
+     */
+    private boolean storeUnlessFull(RunRecord next) throws IOException {
+        try {
+            store(next);
+            return true;
+        } catch (IOException refused) {
+            if (isObserved || !FullDisk.isToldBy(refused)) {
+                throw refused;
+            }
+            record = next;
+            return false;
+        }
     }
 
     private void store(RunRecord next) throws IOException {

@@ -59,7 +59,7 @@ final class RecoveredLog implements Closeable {
         this.catalog = Catalog.rewrite(overlay, dir, scan);
         this.cursors = new CursorCheck(overlay, dir, catalog.cursorSlotsInUse());
         WalOptions options = WalOptions.in(dir).backend(Backend.FILE_CHANNEL);
-        LossMark loss = LossMark.open(overlay, dir, options.clock());
+        LossMark loss = LossMark.open(overlay, options);
         this.recovery = new LogRecovery(options, overlay, loss, catalog, cursors.store());
         this.files =
                 new FileFactory(

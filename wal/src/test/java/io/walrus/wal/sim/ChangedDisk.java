@@ -3,6 +3,7 @@ package io.walrus.wal.sim;
 import io.walrus.wal.disk.Disk;
 import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.disk.Mappings;
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -49,6 +50,22 @@ public final class ChangedDisk {
                 (arguments, open) ->
                         file.equals(arguments[0])
                                 ? changing(DiskFile.class, open.call(), "read", beforeRead)
+                                : open.call());
+    }
+
+    /** Refuses to overwrite and sync the file, as a full copy-on-write file system does. */
+    public static Disk withoutSpaceToRewrite(Disk disk, Path file) {
+        Change refusal =
+                (arguments, write) -> {
+                    throw new IOException(file + ": No space left on device");
+                };
+        return changing(
+                Disk.class,
+                disk,
+                "open",
+                (arguments, open) ->
+                        file.equals(arguments[0])
+                                ? changing(DiskFile.class, open.call(), "writeAndForce", refusal)
                                 : open.call());
     }
 
