@@ -30,7 +30,7 @@ final class ModuleMap {
             wal.recovery            : wal wal.disk wal.format wal.health wal.file wal.stream wal.catalog
             wal.engine              : wal wal.disk wal.format wal.health wal.thread wal.file wal.stream wal.catalog wal.commit wal.recovery
             wal.Wal                 : wal wal.disk wal.format wal.thread wal.stream wal.commit wal.health wal.engine wal.uring
-            wal.tool                : wal wal.disk wal.format wal.file wal.catalog wal.recovery
+            wal.tool                : wal wal.disk wal.format wal.health wal.file wal.catalog wal.recovery
 
             metadata                :
             metadata.lease          : metadata
