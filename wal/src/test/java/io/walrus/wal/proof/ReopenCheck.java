@@ -141,7 +141,10 @@ final class ReopenCheck {
                 if (refused.kind() != Kind.DAMAGED) {
                     throw refused;
                 }
-                boolean allowed = how.hasTornSectors() && floor <= offset;
+                // A damaged range extends over the unsynced frames that are missing next to it.
+                boolean mayBeMissing =
+                        how.hasTornSectors() || (crash == Crash.POWER && topic.isRotten());
+                boolean allowed = mayBeMissing && floor <= offset;
                 if (!allowed) {
                     topic.requireDamageAllowed(offset, refused);
                 }
