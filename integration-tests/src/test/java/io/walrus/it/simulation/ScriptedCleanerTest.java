@@ -249,6 +249,33 @@ final class ScriptedCleanerTest {
                 });
     }
 
+    @Test
+    void tombstonesExpireAlthoughAWrongClockHasDatedAPassInTheFuture() {
+        run(
+                Map.of(LAG_MAX, "1000", "delete.retention.ms", "10000"),
+                script -> {
+                    setClocks(script, 24);
+                    put(script, "a=1", "a");
+                    roll(script);
+                    time.runFor(2_000);
+                    assertThat(stored(script)).containsExactly("1 a");
+                    setClocks(script, 0);
+
+                    // Passes follow each other faster than a tombstone expires.
+                    put(script, "b=1", "b");
+                    for (int round = 0; round < 100; round++) {
+                        put(script, "c=" + round);
+                        roll(script);
+                        if (round == 30) {
+                            time.runFor(1_000);
+                            assertThat(stored(script)).contains("3 b");
+                        }
+                    }
+                    time.runFor(2_000);
+                    assertThat(stored(script)).containsExactly("103 c=99");
+                });
+    }
+
     private void setClocks(Script script, int hours) {
         script.cluster.machines.forEach(machine -> machine.setClockError(hours * 3_600_000L));
         time.runFor(4_000);

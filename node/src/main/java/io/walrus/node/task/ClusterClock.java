@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * The time of day, checked against the other nodes' clocks. Thread-safe; all times are milliseconds
@@ -42,6 +43,9 @@ public final class ClusterClock {
 
     /** The earlier of each node's two offsets, in ascending order. A jump may be a correction. */
     private volatile List<Long> earliestOffsets = List.of();
+
+    /** The later of each node's two offsets, in ascending order. */
+    private volatile List<Long> latestOffsets = List.of();
 
     private volatile BooleanSupplier isConfirmed = () -> true;
 
@@ -84,6 +88,20 @@ public final class ClusterClock {
         return earliest - median > TOLERANCE_MILLIS ? median : earliest;
     }
 
+    /**
+     * Returns the time with which to decide that a date has come. It follows this node's clock at
+     * once, unless most clocks contradict it, so one wrong clock makes nothing early or late.
+     */
+    public long agreedMillis() {
+        long latest = latestMillis();
+        List<Long> offsets = latestOffsets;
+        if (offsets.isEmpty()) {
+            return latest;
+        }
+        long median = monotonicMillis() + offsets.get(offsets.size() / 2);
+        return latest - median > TOLERANCE_MILLIS ? median : latest;
+    }
+
     /** Returns this node's wall clock as it is. */
     public long wallMillis() {
         return scheduler.currentTimeMillis();
@@ -105,7 +123,7 @@ public final class ClusterClock {
      */
     public synchronized long skewMillis() {
         long offset = wallMillis() - monotonicMillis();
-        List<Long> walls = others.values().stream().map(Offsets::wallMillis).sorted().toList();
+        List<Long> walls = sorted(Offsets::wallMillis);
         if (walls.isEmpty()) {
             return 0;
         }
@@ -127,11 +145,12 @@ public final class ClusterClock {
     }
 
     private void publish() {
-        steadyOffsets = others.values().stream().map(Offsets::steadyMillis).sorted().toList();
-        earliestOffsets =
-                others.values().stream()
-                        .map(one -> Math.min(one.wallMillis(), one.steadyMillis()))
-                        .sorted()
-                        .toList();
+        steadyOffsets = sorted(Offsets::steadyMillis);
+        earliestOffsets = sorted(one -> Math.min(one.wallMillis(), one.steadyMillis()));
+        latestOffsets = sorted(one -> Math.max(one.wallMillis(), one.steadyMillis()));
+    }
+
+    private List<Long> sorted(Function<Offsets, Long> offset) {
+        return others.values().stream().map(offset).sorted().toList();
     }
 }

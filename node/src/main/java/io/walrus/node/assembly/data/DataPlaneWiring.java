@@ -252,7 +252,7 @@ public final class DataPlaneWiring {
                         memory.budget(NodeMemory.Use.READ_AHEAD),
                         memory.groups(),
                         scheduler,
-                        store.clock()::latestMillis);
+                        store.clock()::agreedMillis);
 
         var sizes = new TopicSizes(self, metadata, store, peers);
         var positions = new ReaderPositions(dataPlane, metadata);

@@ -387,6 +387,7 @@ public final class Cleaner extends JobRunner {
             Set<Integer> live,
             Map<Integer, SegmentSize> sizes) {
         boolean compacts = isEnabled(topic);
+        CompactionState passes = futureDates.correctedPasses(topic);
         Set<Integer> ready = compacts ? live : readyToMerge(view, live, sizes);
         Predicate<SegmentMetadata> suitsTier =
                 isUploading(topic)
@@ -404,7 +405,8 @@ public final class Cleaner extends JobRunner {
                                 && (compacts || ready.containsAll(segment.holders(view))),
                 options.mergedBytesMax(),
                 compacts ? Optional.empty() : Optional.of(options.old()),
-                clock.earliestMillis());
+                clock.earliestMillis(),
+                passes);
     }
 
     /** A merge can wait, and frees no space. So it leaves nodes alone that have any trouble. */

@@ -67,14 +67,33 @@ record CompactionPlan(
             Predicate<SegmentMetadata> isMergeable,
             long mergedBytesMax,
             Optional<OldSegments> old,
-            long nowMillis) {
+            long nowMillis,
+            CompactionState passes) {
+
+        /** Takes the dates of the passes from the metadata. */
+        Facts(
+                TopicMetadata topic,
+                RetentionRule rule,
+                Map<Integer, SegmentSize> sizes,
+                Predicate<SegmentMetadata> isReadable,
+                Predicate<SegmentMetadata> isMergeable,
+                long mergedBytesMax,
+                Optional<OldSegments> old,
+                long nowMillis) {
+            this(
+                    topic,
+                    rule,
+                    sizes,
+                    isReadable,
+                    isMergeable,
+                    mergedBytesMax,
+                    old,
+                    nowMillis,
+                    topic.compaction().orElse(CompactionState.NONE));
+        }
 
         SegmentSize size(SegmentMetadata segment) {
             return sizes.getOrDefault(segment.number(), SegmentSize.EMPTY);
-        }
-
-        CompactionState passes() {
-            return topic.compaction().orElse(CompactionState.NONE);
         }
 
         boolean isDirty(SegmentMetadata segment) {
