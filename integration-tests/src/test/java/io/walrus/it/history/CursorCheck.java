@@ -240,7 +240,10 @@ final class CursorCheck {
 
     private long unknownBefore(long stamp) {
         return anyIncarnationBefore(stamp)
-                .filter(get -> get.answer() instanceof GetAnswer.Unknown)
+                .filter(
+                        get ->
+                                Exemption.UNANSWERED_REQUEST.appliesIf(
+                                        get.answer() instanceof GetAnswer.Unknown))
                 .count();
     }
 

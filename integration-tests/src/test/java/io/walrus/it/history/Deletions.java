@@ -142,7 +142,8 @@ final class Deletions {
         for (Deletion deletion : deletions) {
             boolean done = deletion.delete().isDone();
             Span doubt = done ? absence(deletion) : deletion.effect();
-            if ((anyReplica || (leased && done)) && doubt.overlaps(operation.call())) {
+            if (Exemption.STALE_REPLICA.appliesIf(
+                    (anyReplica || (leased && done)) && doubt.overlaps(operation.call()))) {
                 return true;
             }
         }

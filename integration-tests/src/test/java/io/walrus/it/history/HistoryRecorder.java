@@ -28,6 +28,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * Writes a history down while it happens.
@@ -41,10 +42,21 @@ public final class HistoryRecorder {
     /** The cursor that {@code GET} moves. */
     public static final String SHARED = "";
 
-    private final AtomicLong nextStamp = new AtomicLong(1);
+    private final LongSupplier stamps;
     private final Queue<Operation> answered = new ConcurrentLinkedQueue<>();
     private final Map<Open, Function<Call, Operation>> waiting = new ConcurrentHashMap<>();
     private final Deque<Mark> marks = new ConcurrentLinkedDeque<>();
+
+    public HistoryRecorder() {
+        this(new AtomicLong()::incrementAndGet);
+    }
+
+    /**
+     * @param stamps returns positive numbers, each above all earlier ones
+     */
+    public HistoryRecorder(LongSupplier stamps) {
+        this.stamps = stamps;
+    }
 
     public PutCall put(int client, int node, String topic, String value) {
         return new PutCall(
@@ -71,7 +83,7 @@ public final class HistoryRecorder {
     }
 
     public ReadCall read(int client, int node, String topic, Place place) {
-        return read(new Open(client, node, topic, nextStamp.getAndIncrement()), place);
+        return read(new Open(client, node, topic, stamps.getAsLong()), place);
     }
 
     /**
@@ -95,7 +107,7 @@ public final class HistoryRecorder {
 
     /** A negative stamp is still unique, and makes the call overlap everything before it. */
     private Open sinceTheBeginning(int client, int node, String topic) {
-        return new Open(client, node, topic, -nextStamp.getAndIncrement());
+        return new Open(client, node, topic, -stamps.getAsLong());
     }
 
     public ChangeCall create(int client, int node, String topic) {
@@ -125,32 +137,32 @@ public final class HistoryRecorder {
      * @param keepUnread whether entries must also stay until every cursor and group has passed them
      */
     public void retention(String topic, long keepEntries, boolean keepUnread) {
-        Open open = new Open(0, 0, topic, nextStamp.getAndIncrement());
-        answered.add(new Keep(open.until(nextStamp.getAndIncrement()), keepEntries, keepUnread));
+        Open open = new Open(0, 0, topic, stamps.getAsLong());
+        answered.add(new Keep(open.until(stamps.getAsLong()), keepEntries, keepUnread));
     }
 
     /** A scan that is not answered leaves no trace. */
     public ScanCall scan(int client, int node, String topic) {
-        return new ScanCall(new Open(client, node, topic, nextStamp.getAndIncrement()));
+        return new ScanCall(new Open(client, node, topic, stamps.getAsLong()));
     }
 
     /** Begin before STATE is asked; a segment seen sealed is sealed for good. */
     public StateCall state(int client, int node, String topic) {
-        return new StateCall(new Open(client, node, topic, nextStamp.getAndIncrement()));
+        return new StateCall(new Open(client, node, topic, stamps.getAsLong()));
     }
 
     /** A request of a worker, which leaves no trace as long as it is not answered. */
     public WorkCall work(int client, int node, String topic, String group) {
-        return new WorkCall(new Open(client, node, topic, nextStamp.getAndIncrement()), group);
+        return new WorkCall(new Open(client, node, topic, stamps.getAsLong()), group);
     }
 
     public void faultBegins(String fault) {
-        marks.add(new Mark.FaultBegins(nextStamp.getAndIncrement(), fault));
+        marks.add(new Mark.FaultBegins(stamps.getAsLong(), fault));
     }
 
     /** Call it once the time to recover is over, with no call in flight that may still fail. */
     public void mustWork(String fault) {
-        marks.add(new Mark.MustWork(nextStamp.getAndIncrement(), fault));
+        marks.add(new Mark.MustWork(stamps.getAsLong(), fault));
     }
 
     /**
@@ -172,13 +184,13 @@ public final class HistoryRecorder {
     }
 
     private Open begin(int client, int node, String topic, Function<Call, Operation> unknown) {
-        Open open = new Open(client, node, topic, nextStamp.getAndIncrement());
+        Open open = new Open(client, node, topic, stamps.getAsLong());
         waiting.put(open, unknown);
         return open;
     }
 
     private void answer(Open open, Function<Call, Operation> operation) {
-        Call call = open.until(nextStamp.getAndIncrement());
+        Call call = open.until(stamps.getAsLong());
         synchronized (this) {
             if (waiting.remove(open) == null) {
                 throw new IllegalStateException(
@@ -264,7 +276,7 @@ public final class HistoryRecorder {
         }
 
         public void was(WorkStep step, List<String> values) {
-            answered.add(new Work(open.until(nextStamp.getAndIncrement()), group, step, values));
+            answered.add(new Work(open.until(stamps.getAsLong()), group, step, values));
         }
     }
 
@@ -342,7 +354,7 @@ public final class HistoryRecorder {
          * All entries, in the order they were read; the walk ended because nothing more was there.
          */
         public void saw(List<PlacedValue> entries) {
-            answered.add(new Scan(open.until(nextStamp.getAndIncrement()), List.copyOf(entries)));
+            answered.add(new Scan(open.until(stamps.getAsLong()), List.copyOf(entries)));
         }
     }
 
@@ -356,7 +368,7 @@ public final class HistoryRecorder {
 
         /** Count by segment number, of the sealed ones. */
         public void sealed(Map<Long, Long> countBySegment) {
-            Call call = open.until(nextStamp.getAndIncrement());
+            Call call = open.until(stamps.getAsLong());
             countBySegment.forEach(
                     (segment, count) -> answered.add(new SealSeen(call, segment, count)));
         }

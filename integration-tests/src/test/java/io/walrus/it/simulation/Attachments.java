@@ -165,7 +165,8 @@ final class Attachments {
             List<PartitionCatalog.Row> rows, TopicMetadata topic, SegmentMetadata segment) {
         long next = Math.max(topic.startOffset(), segment.baseOffset().orElseThrow());
         for (PartitionCatalog.Row row : rows) {
-            if (row.baseOffset() <= next && (!row.isGap() || checks.store.hadDamage())) {
+            if (row.baseOffset() <= next
+                    && (!row.isGap() || checks.hasDamagedObject(topic, segment))) {
                 next = Math.max(next, row.endOffset());
             }
         }

@@ -21,6 +21,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -31,6 +32,8 @@ import java.util.stream.Stream;
 final class Backups implements AutoCloseable {
 
     private static final String TOPIC = SharedTopic.TOPIC;
+    private static final Pattern LOSS =
+            Pattern.compile("(\\S+), which the cluster has lost or replaced");
     private static final int KEPT_SNAPSHOTS = 3;
     private static final int COMMAND_MILLIS_MAX = 300_000;
 
@@ -71,6 +74,7 @@ final class Backups implements AutoCloseable {
     }
 
     private Future<Result> backUp() {
+        long beginMoment = time.moment();
         List<String> before = shared.checker.committed();
         List<CursorPosition> batches =
                 compacted.map(CompactedTopic::acknowledged).orElse(List.of());
@@ -82,11 +86,17 @@ final class Backups implements AutoCloseable {
                                 promised.put(result.snapshot(), before);
                                 promisedBatches.put(result.snapshot(), batches);
                             }
-                            if (result.messages().contains("lost or replaced")
-                                    || result.messages().contains("was replaced")) {
+                            if (reportsUnexplainedLoss(result.messages(), beginMoment)) {
                                 time.fail("a backup reports a loss: " + result.messages());
                             }
                         });
+    }
+
+    private boolean reportsUnexplainedLoss(String messages, long beginMoment) {
+        return (messages.contains("was replaced") && !clients.lost.hasEntriesSince(beginMoment))
+                || !LOSS.matcher(messages)
+                        .results()
+                        .allMatch(loss -> clients.lost.hasEntriesOf(loss.group(1)));
     }
 
     /** A restore that has failed is resumed first. */

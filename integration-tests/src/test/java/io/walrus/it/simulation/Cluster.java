@@ -5,8 +5,10 @@ import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.peer.PeerTransport;
 import io.walrus.node.segment.scrub.ScrubOptions;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** The machines of a run, and what connects them. */
 final class Cluster {
@@ -20,6 +22,8 @@ final class Cluster {
     final Consensus consensus;
     final LevelChanges levels;
     final BatchTraffic batches;
+    final LostWrites lostWrites;
+    final WrongClocks clocks;
     final List<Machine> machines = new ArrayList<>();
 
     /**
@@ -28,11 +32,20 @@ final class Cluster {
      */
     boolean servesWholeTopics;
 
+    /** The nodes from whose disks a fault has removed synced data. */
+    final Set<Integer> damagedNodes = new HashSet<>();
+
+    /** Those among them that may not have noticed, because a file was cut short after a crash. */
+    final Set<Integer> shortenedNodes = new HashSet<>();
+
     /** Applies to the nodes that start from now on. */
     ScrubOptions scrubbing = ScrubOptions.DEFAULTS;
 
     /** Present if the nodes have an object store. */
     Optional<TieringChecks> tiering = Optional.empty();
+
+    /** Whether health was checked while a recovery waited for a node. */
+    boolean hasNamedAwaitedNode;
 
     /** How long clients have waited for their quotas, in total. */
     long throttledNanos;
@@ -48,6 +61,8 @@ final class Cluster {
         this.consensus = new Consensus(time, network, replicas);
         this.levels = new LevelChanges(this);
         this.batches = new BatchTraffic(this);
+        this.lostWrites = new LostWrites(this);
+        this.clocks = new WrongClocks(this);
     }
 
     void start() {
@@ -102,12 +117,27 @@ final class Cluster {
         return time.oneOf(machines);
     }
 
+    /** Cuts or restores the links between a machine and all others. */
+    void isolate(Machine machine, boolean isCut) {
+        for (Machine other : machines) {
+            network.cut(machine.id, other.id, isCut);
+            network.cut(other.id, machine.id, isCut);
+        }
+    }
+
     /** The nodes whose processes are running and serve. */
     List<Node> serving() {
         return machines.stream()
                 .flatMap(machine -> machine.listening().stream())
                 .filter(node -> node.process().isRunning())
                 .toList();
+    }
+
+    /** Whether every node serves, and counts every other as live. */
+    boolean isAllLive() {
+        return serving().size() == machines.size()
+                && serving().stream()
+                        .allMatch(node -> node.member().live().size() >= machines.size());
     }
 
     /** Fails unless each running node returns all its memory; call it when the clients are done. */

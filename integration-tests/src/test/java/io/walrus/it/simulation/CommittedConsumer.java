@@ -1,6 +1,7 @@
 package io.walrus.it.simulation;
 
 import io.vertx.core.Future;
+import io.walrus.protocol.Partition;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.Consumer;
@@ -19,6 +20,9 @@ final class CommittedConsumer {
     private final Consumer<Record> handler;
     private long position;
 
+    /** The position takes account of the writes that were lost before this moment. */
+    private long positionMoment;
+
     CommittedConsumer(KafkaPorts ports, String topic, int partition, Consumer<String> values) {
         this(
                 ports,
@@ -35,6 +39,7 @@ final class CommittedConsumer {
             long position,
             Consumer<Record> handler) {
         this.position = position;
+        this.positionMoment = ports.cluster.time.moment();
         this.ports = ports;
         this.topic = topic;
         this.partition = partition;
@@ -47,6 +52,9 @@ final class CommittedConsumer {
 
     /** Sends one Fetch, and completes with whether the position has advanced. */
     Future<Boolean> fetch(Machine through, int bytesMax) {
+        // Later records reuse the offsets of lost ones, so the consumer moves back to them.
+        position = Math.min(position, firstLost());
+        positionMoment = ports.cluster.time.moment();
         long from = position;
         var wanted =
                 new FetchRequestData.FetchPartition()
@@ -72,16 +80,23 @@ final class CommittedConsumer {
                 .andThen(answered -> link.close())
                 .map(
                         reply -> {
-                            reply.ifPresent(
-                                    found ->
-                                            found.responses()
-                                                    .forEach(
-                                                            one ->
-                                                                    handle(
-                                                                            one.partitions()
-                                                                                    .get(0))));
+                            reply.filter(any -> firstLost() >= from)
+                                    .ifPresent(
+                                            found ->
+                                                    found.responses()
+                                                            .forEach(
+                                                                    one ->
+                                                                            handle(
+                                                                                    one.partitions()
+                                                                                            .get(
+                                                                                                    0))));
                             return position > from;
                         });
+    }
+
+    private long firstLost() {
+        return ports.cluster.lostWrites.firstOffsetSince(
+                new Partition(topic, partition).storedName(), positionMoment);
     }
 
     private void handle(FetchResponseData.PartitionData data) {

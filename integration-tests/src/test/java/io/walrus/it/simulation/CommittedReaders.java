@@ -53,7 +53,7 @@ final class CommittedReaders {
     }
 
     void start(Optional<KafkaPorts> kafka) {
-        clients.insist(new GroupCommand.Set(partition, GROUP, 1, 0, 0, topic + "-dead"));
+        clients.createGroup(new GroupCommand.Set(partition, GROUP, 1, 0, 0, topic + "-dead"));
         readers.addAll(
                 List.of(byPlace("a reader", Delivery.EXACTLY_ONCE), atSharedCursor(), inGroup()));
         kafka.ifPresent(ports -> readers.add(consumer(ports)));
@@ -70,7 +70,7 @@ final class CommittedReaders {
 
     /** Reads the first records, which suits a topic that may be deleted at any time. */
     Future<?> sample() {
-        return byPlace("a sample", Delivery.AT_MOST_ONCE)
+        return byPlace("a sample", Delivery.SAMPLE)
                 .step()
                 .run(clients.cluster.anyMachine(), ALL_BYTES);
     }
@@ -117,14 +117,21 @@ final class CommittedReaders {
                                 .map(
                                         reply -> {
                                             if (reply instanceof Reply.Batch batch) {
-                                                batch.entries()
-                                                        .forEach(
-                                                                entry ->
-                                                                        reading.add(
-                                                                                valueOf(entry)));
+                                                addGotten(reading, batch);
+                                            } else if (reply instanceof Reply.Err err
+                                                    && err.code().mayHaveHappened()) {
+                                                reading.unansweredRequests++;
                                             }
                                             return reply instanceof Reply.Batch;
                                         }));
+    }
+
+    private void addGotten(Reading reading, Reply.Batch batch) {
+        long offset = batch.nextOffset() - batch.entries().size();
+        for (Buffer entry : batch.entries()) {
+            var place = new CursorPosition(batch.nextSegment(), offset++);
+            reading.add(valueOf(entry), clients.lost.hasCursorMove(partition, place));
+        }
     }
 
     private Reader inGroup() {
@@ -165,11 +172,9 @@ final class CommittedReaders {
 
     /** Every reader must get the partition's last value, and so must a new one on each node. */
     void finish(String last) {
-        // After a loss of writes, a reader's position may be beyond the end.
-        if (!clients.cluster.setup.mayLoseWrites()) {
-            readers.forEach(reader -> readTo(last, reader, clients.cluster.anyMachine()));
-            checker.awaitEnd("the group of " + partition, this::isGroupDone);
-        }
+
+        readers.forEach(reader -> readTo(last, reader, clients.cluster.anyMachine()));
+        checker.awaitEnd("the group of " + partition, this::isGroupDone);
         for (Machine machine : clients.cluster.machines) {
             readTo(
                     last,

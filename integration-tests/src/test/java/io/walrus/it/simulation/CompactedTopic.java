@@ -10,7 +10,6 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.storage.format.StoredSegment;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
@@ -18,6 +17,7 @@ import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -116,9 +116,9 @@ final class CompactedTopic {
         }
     }
 
-    /** A stopped node cannot be asked, and a bad disk may have lost its copy since. */
+    /** A stopped node cannot be asked, and a damaged disk may have lost its copy since. */
     private boolean mayHave(int nodeId, StoredSegment stored) {
-        return cluster.setup.risk() == Setup.Risk.ONE_BAD_DISK
+        return cluster.damagedNodes.contains(nodeId)
                 || cluster.machine(nodeId)
                         .listening()
                         .map(node -> node.store().packed().isPacked(stored))
@@ -182,15 +182,9 @@ final class CompactedTopic {
         cluster.levels.upgrade(FeatureLevel.RECOVERY);
         clients.insist(settings);
         partition.finish();
-        if (hadWrongClock()) {
-            // Records that were dated in the future do not age.
-            clients.insist(
-                    new ConfigCommand(
-                            TOPIC,
-                            Map.of(
-                                    TopicSettings.COMPACTION_LAG_MILLIS_MIN, "0",
-                                    TopicSettings.DIRTY_RATIO_MIN, "0")));
-            clients.insist(new Command.Roll(TOPIC));
+        if (clients.lost.hasEntriesOf(TOPIC)) {
+            // A resend stores a lost batch again, which must happen before the last pass.
+            producers.forEach(producer -> clients.await(producer.resendAcknowledged()));
         }
         List<StoredRecord> survivors = awaitCompacted();
         producers.forEach(producer -> clients.await(producer.resendAcknowledged()));
@@ -223,8 +217,7 @@ final class CompactedTopic {
                 .filter(stored -> stored.record().key() != null)
                 .filter(
                         stored ->
-                                !keys.add(stored.record().key())
-                                        || (stored.record().value() == null && !hadWrongClock()))
+                                !keys.add(stored.record().key()) || stored.record().value() == null)
                 .findFirst()
                 .map(StoredRecord::toString);
     }
@@ -246,11 +239,21 @@ final class CompactedTopic {
 
     /** Checks a restored copy, which must reach beyond those places. Call it after finishing. */
     void checkRestored(Clients others, String name, List<CursorPosition> promised) {
-        long end = endOf(others, name);
+        Collection<StoredRecord> records = Backups.read(others, name).values();
+        // A snapshot keeps the records that the topic has lost since.
+        long end =
+                records.stream()
+                        .filter(log::hasLost)
+                        .mapToLong(StoredRecord::topicOffset)
+                        .findFirst()
+                        .orElseGet(() -> endOf(others, name));
         log.checkTable(
-                "the restored " + name, List.copyOf(Backups.read(others, name).values()), end);
+                "the restored " + name,
+                records.stream().filter(one -> one.topicOffset() < end).toList(),
+                end);
         partition.expect(
-                promised.stream().allMatch(place -> log.offsetOf(place) < end),
+                promised.stream()
+                        .allMatch(place -> partition.isLost(place) || log.offsetOf(place) < end),
                 () ->
                         "the restored %s ends at %d, before one of %s"
                                 .formatted(name, end, promised));
@@ -263,10 +266,6 @@ final class CompactedTopic {
 
     void check() {
         producers.forEach(RecordProducer::checkOrder);
-        log.check(hadWrongClock() ? 0 : lagMillis, hadWrongClock() ? 0 : tombstoneMillis);
-    }
-
-    private boolean hadWrongClock() {
-        return cluster.machines.stream().anyMatch(Machine::hadWrongClock);
+        log.check(lagMillis, tombstoneMillis);
     }
 }

@@ -101,7 +101,9 @@ final class ConditionSimulationTest {
                 });
     }
 
-    /** Runs some steps on a random cluster that loses no writes, and that has the topic. */
+    /**
+     * Runs some steps on a random cluster that has the topic, and keeps a replica of every write.
+     */
     static void simulate(long seed, Consumer<Clients> steps) {
         var time = new Timeline(seed, Seeds.trace());
         ProductionLog.diverted(
@@ -115,7 +117,7 @@ final class ConditionSimulationTest {
 
     private static void run(Timeline time, Consumer<Clients> steps) {
         Setup setup = Setup.choose(time);
-        while (setup.mayLoseWrites()) {
+        while (setup.risk() == Setup.Risk.UNSYNCED_POWER_CUTS) {
             setup = Setup.choose(time);
         }
         var cluster = new Cluster(time, setup);

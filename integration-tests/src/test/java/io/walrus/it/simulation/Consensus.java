@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.walrus.it.history.Exemption;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
@@ -292,7 +293,7 @@ final class Consensus {
         String loss =
                 "node %d leads the metadata without the committed Raft entries %d to %d"
                         .formatted(leader.process.id, kept.index + 1, committed.index);
-        if (mayLoseEntries || state().nodes().isEmpty()) {
+        if (Exemption.ERASED_RAFT_TAIL.appliesIf(mayLoseEntries) || state().nodes().isEmpty()) {
             time.note(loss);
         } else {
             time.fail(loss);

@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.walrus.it.history.Exemption;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
@@ -30,10 +31,21 @@ final class Convergence {
 
     private final Cluster cluster;
     private final Timeline time;
+    private boolean isIdle;
 
     Convergence(Cluster cluster) {
         this.cluster = cluster;
         this.time = cluster.time;
+    }
+
+    /** Without clients, the followers must also have all entries of the open segments. */
+    void awaitIdle() {
+        isIdle = true;
+        await();
+    }
+
+    private boolean mustHaveOpenSegments(int nodeId) {
+        return isIdle && !Exemption.ERASED_TAIL.appliesIf(cluster.shortenedNodes.contains(nodeId));
     }
 
     /** Runs the cluster until it is whole, and fails if it does not get there. */
@@ -146,9 +158,8 @@ final class Convergence {
                     segment.generation() > 0
                             ? readCompacted(node(holder), stored, count)
                             : read(node(holder), stored, count);
-            // A follower that has silently lost the end of an open segment gets it again with the
-            // next append.
-            if (copy.size() < count && segment.state() == SegmentState.SEALED) {
+            if (copy.size() < count
+                    && (segment.state() == SegmentState.SEALED || mustHaveOpenSegments(holder))) {
                 return Optional.of(
                         "has %d readable entries on node %d".formatted(copy.size(), holder));
             }

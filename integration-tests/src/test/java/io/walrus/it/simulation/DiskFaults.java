@@ -53,9 +53,7 @@ final class DiskFaults {
 
     /** Gives one node a fault while all others are well, and checks that it gives up its topics. */
     void checkOnlyWritersLead() {
-        if (cluster.serving().size() < cluster.machines.size()
-                || cluster.serving().stream()
-                        .anyMatch(node -> node.member().live().size() < cluster.machines.size())) {
+        if (!cluster.isAllLive()) {
             return;
         }
         Machine machine = cluster.anyMachine();

@@ -3,11 +3,9 @@ package io.walrus.it.simulation;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /**
  * Injects faults at random. Crashes, pauses, partitions, delays, disk faults and wrong clocks hit
@@ -24,6 +22,7 @@ final class Faults {
     private final Cluster cluster;
     private final Timeline time;
     private final Machine bad;
+    private final FileDamage damage;
     private final MembershipFaults membership;
     private final List<Runnable> choices = new ArrayList<>();
     private Optional<Machine.Backup> backup = Optional.empty();
@@ -35,7 +34,11 @@ final class Faults {
         this.cluster = cluster;
         this.time = cluster.time;
         this.bad = cluster.anyMachine();
+        this.damage = new FileDamage(bad, time);
         this.membership = new MembershipFaults(cluster, this::later);
+        if (cluster.setup.risk() == Setup.Risk.ONE_BAD_DISK) {
+            cluster.damagedNodes.add(bad.id);
+        }
         var disks = new DiskFaults(cluster, this::later);
         // Each run has only some kinds of fault, so that rare combinations get their turn.
         List<Runnable> harmless =
@@ -53,6 +56,7 @@ final class Faults {
         List<Runnable> rare =
                 List.of(disks::failSync, disks::hang, () -> whenCalm(disks::checkOnlyWritersLead));
         rare.stream().filter(fault -> time.chance(0.3)).forEach(choices::add);
+
         choices.addAll(
                 switch (cluster.setup.risk()) {
                     case NONE -> List.<Runnable>of(this::crash);
@@ -62,13 +66,23 @@ final class Faults {
                                     this::damageUnacknowledged,
                                     this::rot,
                                     this::damageAnyFile,
+                                    this::shortenAnyFile,
+                                    this::damageLastButOneCopy,
+                                    this::damageLastButOneCopy,
+                                    this::damageLastButOneCopy,
                                     this::loseFolder,
                                     this::backUpOrRestore,
                                     this::backUpOrRestore);
                     case MEMBERSHIP ->
                             List.<Runnable>of(
                                     membership::leave, membership::remove, membership::remove);
-                    case UNSYNCED_POWER_CUTS -> List.<Runnable>of(this::crash, this::crashAll);
+                    case UNSYNCED_POWER_CUTS ->
+                            List.<Runnable>of(
+                                    this::crash,
+                                    this::crashAll,
+                                    this::blackOut,
+                                    this::blackOut,
+                                    this::loseLastButOneCopy);
                 });
     }
 
@@ -99,7 +113,10 @@ final class Faults {
         long end = time.millis() + millis;
         while (time.millis() < end) {
             time.runFor(time.chance(0.3) ? time.between(1, 100) : time.between(100, 2_500));
+            long begin = time.millis();
             time.oneOf(choices).run();
+            // A fault with several steps must not take the place of all others.
+            end += (time.millis() - begin) / 2;
         }
     }
 
@@ -134,20 +151,42 @@ final class Faults {
     }
 
     private void crashAll() {
-        cluster.machines.forEach(this::stop);
+        stop(cluster.machines);
     }
 
     /** Stops a node, which starts again later. */
     private void stop(Machine machine) {
-        boolean mayLosePower = cluster.setup.syncsEachAppend() || cluster.setup.mayLoseWrites();
-        if (mayLosePower && time.chance(0.6)) {
-            time.note("FAULT: power cut on node " + machine.id);
-            machine.cutPower();
-        } else {
-            time.note("FAULT: node " + machine.id + " is killed");
-            machine.kill();
+        stop(List.of(machine));
+    }
+
+    private void stop(List<Machine> machines) {
+        List<Machine> dark =
+                machines.stream().filter(one -> mayLosePower(one) && time.chance(0.6)).toList();
+        cutPower(dark);
+        for (Machine machine : machines) {
+            if (!dark.contains(machine)) {
+                time.note("FAULT: node " + machine.id + " is killed");
+                machine.kill();
+            }
+            later(time.chance(0.4) ? 300 : 5_000, machine::start);
         }
-        later(time.chance(0.4) ? 300 : 5_000, machine::start);
+    }
+
+    private boolean mayLosePower(Machine machine) {
+        return cluster.setup.syncsEachAppend()
+                || cluster.setup.risk() == Setup.Risk.UNSYNCED_POWER_CUTS
+                || (cluster.setup.risk() == Setup.Risk.ONE_BAD_DISK && machine.equals(bad));
+    }
+
+    private void cutPower(List<Machine> machines) {
+        // A random cut often keeps all that is pending.
+        Consumer<Machine> cut = time.chance(0.3) ? Machine::loseUnsyncedWrites : Machine::cutPower;
+        machines.forEach(machine -> time.note("FAULT: power cut on node " + machine.id));
+        if (cluster.setup.risk() == Setup.Risk.UNSYNCED_POWER_CUTS && !machines.isEmpty()) {
+            cluster.lostWrites.cutPower(machines, cut);
+        } else {
+            machines.forEach(cut);
+        }
     }
 
     private void pause() {
@@ -162,17 +201,10 @@ final class Faults {
     }
 
     private void isolate() {
-        int one = cluster.anyMachine().id;
-        time.note("FAULT: node " + one + " is cut off");
-        Consumer<Boolean> cut =
-                isCut ->
-                        cluster.machines.forEach(
-                                other -> {
-                                    cluster.network.cut(one, other.id, isCut);
-                                    cluster.network.cut(other.id, one, isCut);
-                                });
-        cut.accept(true);
-        later(8_000, () -> cut.accept(false));
+        Machine machine = cluster.anyMachine();
+        time.note("FAULT: node " + machine.id + " is cut off");
+        cluster.isolate(machine, true);
+        later(8_000, () -> cluster.isolate(machine, false));
     }
 
     private void cutLink() {
@@ -223,8 +255,7 @@ final class Faults {
     private void setClock() {
         Machine machine = cluster.anyMachine();
         long millis = time.between(-10_000, 10_000) * (time.chance(0.5) ? 1L : 3_000_000L);
-        time.note("FAULT: the clock of node %d is off by %d ms".formatted(machine.id, millis));
-        machine.setClockError(millis);
+        cluster.clocks.set(machine, millis);
     }
 
     /**
@@ -233,9 +264,7 @@ final class Faults {
      */
     private void damageStream() {
         if (bad.shutDown()) {
-            for (int left = time.between(1, 4); left > 0; left--) {
-                damage(Faults::isStream, time.chance(0.2));
-            }
+            damage.damageClosedStreams();
         }
         later(3_000, bad::start);
     }
@@ -253,28 +282,30 @@ final class Faults {
 
     /** Flips a bit under the running node. */
     private void rot() {
-        calm(() -> damage(Faults::isStream, false));
-    }
-
-    private static boolean isStream(Path file) {
-        return file.startsWith(Machine.LOG.resolve("streams"));
+        damage.damage(FileDamage::isStream, false);
     }
 
     private void damageAnyFile() {
-        calm(
-                () -> {
-                    bad.kill();
-                    damage(path -> true, time.chance(0.5));
-                    later(2_500, bad::start);
-                });
+        stop(bad);
+        if (time.chance(0.3)) {
+            bad.raft.damageAnyFile();
+        } else {
+            damage.damage(path -> true, false);
+        }
     }
 
     /**
-     * Damage at the end of a file looks like a torn write, so the replica loses entries without
-     * knowing. That is one failure, and the promises cover it only while the other replicas are up.
+     * The node cannot tell that from an interrupted write, so it vouches for a log that is too
+     * short. The other replicas must therefore be up.
      */
-    private void calm(Runnable damage) {
-        whenCalm(damage);
+    private void shortenAnyFile() {
+        whenCalm(
+                () -> {
+                    bad.kill();
+                    cluster.shortenedNodes.add(bad.id);
+                    damage.damage(path -> true, true);
+                    later(2_500, bad::start);
+                });
         time.runFor(CALM_MILLIS);
     }
 
@@ -284,37 +315,49 @@ final class Faults {
         step.run();
     }
 
-    private void damage(Predicate<Path> which, boolean truncates) {
-        SortedMap<Path, byte[]> files = bad.disk().files(which);
-        files.values().removeIf(bytes -> usedBytes(bytes) == 0);
-        if (files.isEmpty()) {
-            return;
-        }
-        // The newest files hold the open segments.
-        List<Path> paths = List.copyOf(files.keySet());
-        Path file =
-                time.oneOf(
-                        time.chance(0.5)
-                                ? paths
-                                : paths.subList(Math.max(0, paths.size() - 6), paths.size()));
-        int used = usedBytes(Objects.requireNonNull(files.get(file)));
-        int position = time.between(time.chance(0.5) ? 0 : Math.max(0, used - 200), used - 1);
-        time.note(
-                "FAULT: %s of node %d is %s at byte %d"
-                        .formatted(file, bad.id, truncates ? "truncated" : "changed", position));
-        if (truncates) {
-            bad.disk().truncate(file, position);
+    private void damageLastButOneCopy() {
+        SortedMap<Path, byte[]> earlier = bad.disk().files();
+        leaveLastCopy(
+                bad,
+                () -> {
+                    boolean losesPower = time.chance(0.5);
+                    if (losesPower) {
+                        cutPower(List.of(bad));
+                    } else if (time.chance(0.7)) {
+                        bad.kill();
+                    } else {
+                        bad.shutDown();
+                    }
+                    if (!losesPower || cluster.setup.syncsEachAppend() || time.chance(0.3)) {
+                        damage.damageChangesSince(earlier);
+                    }
+                    if (time.chance(0.3)) {
+                        bad.raft.damageNewestBytes();
+                    }
+                });
+    }
+
+    private void loseLastButOneCopy() {
+        Machine machine = cluster.anyMachine();
+        leaveLastCopy(machine, () -> cutPower(List.of(machine)));
+    }
+
+    private void leaveLastCopy(Machine forgetful, Runnable forget) {
+        var fault = new LastCopyFault(cluster, this::later);
+        if (time.chance(0.6)) {
+            // Amid other faults, the two nodes often acknowledge nothing.
+            heal();
+            time.runUntil(cluster::isAllLive, CALM_MILLIS);
+            time.runFor(500);
+            fault.inject(forgetful, forget, time.chance(0.3));
         } else {
-            bad.disk().flipBit(file, 8L * position + time.between(0, 7));
+            fault.inject(forgetful, forget, false);
         }
     }
 
-    private static int usedBytes(byte[] file) {
-        int end = file.length;
-        while (end > 0 && file[end - 1] == 0) {
-            end--;
-        }
-        return end;
+    private void blackOut() {
+        cutPower(cluster.machines);
+        cluster.machines.forEach(machine -> later(3_000, machine::start));
     }
 
     private void loseFolder() {

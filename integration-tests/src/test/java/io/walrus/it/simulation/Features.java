@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -51,6 +52,11 @@ record Features(Set<Feature> drawn) {
 
     /** Is chosen so that the default seeds are cheap, and have every pair of main features. */
     private static final long SALT = 1_100_821;
+
+    /** {@code -Dwalrus.risk=unsynced_power_cuts} replaces the draw, except for older copies. */
+    private static final Optional<Setup.Risk> FORCED_RISK =
+            Optional.ofNullable(System.getProperty("walrus.risk"))
+                    .map(name -> Setup.Risk.valueOf(name.toUpperCase(Locale.ROOT)));
 
     Features {
         drawn = Collections.unmodifiableSet(new TreeSet<>(drawn));
@@ -123,13 +129,12 @@ record Features(Set<Feature> drawn) {
         if (has(Feature.OLDER_COPIES)) {
             return List.of(Setup.Risk.ONE_BAD_DISK);
         }
-        // An unsynced power cut may take the records that these features compare.
-        return hasAny(Feature.BACKUPS, Feature.SECOND_CLUSTER, Feature.DELAYS, Feature.HOLES)
-                ? List.of(Setup.Risk.ONE_BAD_DISK, Setup.Risk.MEMBERSHIP)
-                : List.of(
-                        Setup.Risk.ONE_BAD_DISK,
-                        Setup.Risk.MEMBERSHIP,
-                        Setup.Risk.UNSYNCED_POWER_CUTS,
-                        Setup.Risk.UNSYNCED_POWER_CUTS);
+        return FORCED_RISK
+                .map(List::of)
+                .orElse(
+                        List.of(
+                                Setup.Risk.ONE_BAD_DISK,
+                                Setup.Risk.MEMBERSHIP,
+                                Setup.Risk.UNSYNCED_POWER_CUTS));
     }
 }

@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
+import io.walrus.it.history.Exemption;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.SegmentMetadata;
@@ -21,6 +22,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 
@@ -32,16 +34,22 @@ import java.util.function.Supplier;
 final class Jobs {
     private static final String GROUP = "workers";
     private static final int DELAY_MILLIS_MAX = 6_000;
-    private static final int DRAIN_MILLIS_MAX = 60_000;
+
+    /** A coordinator follows a corrected clock after this time. */
+    private static final int REANCHOR_MILLIS = 65_000;
+
+    private static final int DRAIN_MILLIS_MAX = 60_000 + REANCHOR_MILLIS;
 
     private final Clients clients;
     private final Timeline time;
     private final String topic;
+    private final boolean mayGiveUp;
 
     /** All of these identify a record by its value. */
     private final Map<String, Integer> acknowledgedIn = new LinkedHashMap<>();
 
     private final Map<String, Long> offsets = new HashMap<>();
+    private final Map<String, Long> sentMillis = new HashMap<>();
     private final Set<String> worked = new HashSet<>();
     private final Set<String> followed = new HashSet<>();
 
@@ -53,13 +61,17 @@ final class Jobs {
     private CursorPosition tail = CursorPosition.START;
     private int appended;
 
-    Jobs(Clients clients, String topic, int replicas) {
+    /**
+     * @param mayGiveUp whether an operator accepts losses, without which none may be recorded
+     */
+    Jobs(Clients clients, String topic, int replicas, boolean mayGiveUp) {
+        this.mayGiveUp = mayGiveUp;
         this.clients = clients;
         this.time = clients.time;
         this.topic = topic;
         clients.insist(new Command.Register(topic));
         clients.insist(new Command.Replicas(topic, replicas));
-        clients.insist(new GroupCommand.Set(topic, GROUP, 1, 0, 0, topic + "-dead"));
+        clients.createGroup(new GroupCommand.Set(topic, GROUP, 1, 0, 0, topic + "-dead"));
         clients.cluster.consensus.whenApplied(command -> noteLosses());
         clients.repeat(300, this::append);
         clients.repeat(700, this::work);
@@ -69,7 +81,7 @@ final class Jobs {
 
     private void noteLosses() {
         for (SegmentMetadata segment : metadata().segments()) {
-            if (segment.loss() != Loss.NONE) {
+            if (Exemption.GIVEN_UP.appliesIf(mayGiveUp && segment.loss() != Loss.NONE)) {
                 losses.put(segment.number(), segment.loss());
             }
         }
@@ -77,6 +89,7 @@ final class Jobs {
 
     private Future<Reply> append() {
         String value = "job-" + appended++;
+        sentMillis.put(value, time.millis());
         TopicRecord plain = TopicRecord.of(Buffer.buffer(value));
         TopicRecord record =
                 time.chance(0.4)
@@ -136,7 +149,10 @@ final class Jobs {
             long earlyMillis = stored.record().notBeforeMillis() - nowMillis();
             // Each failover may round the remaining delay down to whole milliseconds.
             expect(
-                    earlyMillis <= 10 || hadWrongClock(),
+                    earlyMillis
+                            <= 10
+                                    + clients.cluster.clocks.aheadMillis(
+                                            sentMillis(value) - REANCHOR_MILLIS, time.millis()),
                     () -> "%s was delivered %d ms early".formatted(value, earlyMillis));
             if (!isDropped) {
                 worked.add(value);
@@ -188,7 +204,7 @@ final class Jobs {
         Reply last = clients.await(append());
         expect(last instanceof Reply.Place, () -> "an append fails with " + last);
         clients.insist(new RecordCommand.Offsets(topic));
-        long postponed = drainGroup();
+        drainGroup();
         for (CursorPosition from = null; !tail.equals(from); ) {
             from = tail;
             clients.insist(readFrom(tail));
@@ -202,7 +218,9 @@ final class Jobs {
         acknowledgedIn.forEach(
                 (value, segment) ->
                         expect(
-                                existing.containsKey(value) || losses.containsKey(segment),
+                                existing.containsKey(value)
+                                        || losses.containsKey(segment)
+                                        || clients.lost.hasValue(value),
                                 () -> value + " is lost, although no operator gave it up"));
         List<String> due =
                 existing.keySet().stream()
@@ -216,11 +234,10 @@ final class Jobs {
         List<String> unread = due.stream().filter(value -> !followed.contains(value)).toList();
         expect(unread.isEmpty(), () -> "the reader has skipped " + unread);
         List<String> unworked = due.stream().filter(value -> !worked.contains(value)).toList();
-        expect(unworked.size() <= postponed, () -> "the group has skipped " + unworked);
+        expect(unworked.isEmpty(), () -> "the group has skipped " + unworked);
     }
 
-    /** Returns the number of records that wait for a clock that is behind. */
-    private long drainGroup() {
+    private void drainGroup() {
         time.runFor(DELAY_MILLIS_MAX);
         long end = time.millis() + DRAIN_MILLIS_MAX;
         while (true) {
@@ -228,10 +245,9 @@ final class Jobs {
                     new JsonObject(
                             ((Reply.Json) clients.insist(new GroupCommand.State(topic, GROUP)))
                                     .text());
-            long postponed = hadWrongClock() ? state.getLong("delayed") : 0;
-            if (state.getLong("waiting") + state.getLong("taken") + state.getLong("overdue")
-                    == postponed) {
-                return postponed;
+
+            if (state.getLong("waiting") + state.getLong("taken") + state.getLong("overdue") == 0) {
+                return;
             }
             if (time.millis() > end) {
                 throw new AssertionError(
@@ -262,8 +278,8 @@ final class Jobs {
         }
     }
 
-    private boolean hadWrongClock() {
-        return clients.cluster.machines.stream().anyMatch(Machine::hadWrongClock);
+    private long sentMillis(String value) {
+        return Objects.requireNonNull(sentMillis.get(value));
     }
 
     private long nowMillis() {

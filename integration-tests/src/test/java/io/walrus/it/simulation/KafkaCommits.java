@@ -1,10 +1,13 @@
 package io.walrus.it.simulation;
 
 import io.vertx.core.Future;
-import java.util.HashSet;
+import io.walrus.node.operation.coordinator.CoordinatorTopic;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
@@ -24,10 +27,20 @@ final class KafkaCommits {
 
     private record Commit(long offset, String metadata) {}
 
+    /** A commit that was sent at one moment, and known to be in effect at another. */
+    private record Confirmed(Commit commit, long sentMoment, long knownMoment) {}
+
     private final KafkaPartition partition;
     private final String group;
-    private final Set<Commit> unknown = new HashSet<>();
-    private Commit current = new Commit(-1, "");
+
+    /** When each commit with an unknown outcome was sent. */
+    private final Map<Commit, Long> unknown = new HashMap<>();
+
+    /** The last one is in effect. */
+    private final Deque<Confirmed> confirmed =
+            new ArrayDeque<>(List.of(new Confirmed(new Commit(-1, ""), 0, 0)));
+
+    private final Map<Commit, KafkaMember.Fenced> fencedCommits = new HashMap<>();
     private int commits;
 
     /** Is closed after an error, so that the consumer looks for the coordinator again. */
@@ -100,7 +113,9 @@ final class KafkaCommits {
         var commit = new Commit(offset, "c" + ++commits);
         OffsetCommitRequestData request = requestFor(commit);
         identity.ifPresent(own -> own.sign(request));
-        return atCoordinator(link -> send(link, request).map(code -> committed(commit, code)));
+        long sentMoment = partition.time.moment();
+        return atCoordinator(
+                link -> send(link, request).map(code -> committed(commit, sentMoment, code)));
     }
 
     /**
@@ -109,7 +124,7 @@ final class KafkaCommits {
      */
     Future<Boolean> commitAtEnd(long offset) {
         if (isGroupMissing
-                && partition.records.clients.cluster.setup.mayLoseWrites()
+                && isLost(0, Long.MAX_VALUE)
                 && member.flatMap(KafkaMember::identity).isPresent()) {
             isGroupMissing = false;
             return atCoordinator(member.get()::heartbeat).map(false);
@@ -123,7 +138,7 @@ final class KafkaCommits {
                 .onSuccess(
                         isRead -> {
                             if (isRead) {
-                                onAssigned.accept(current.offset());
+                                onAssigned.accept(confirmed.getLast().commit().offset());
                             } else {
                                 joining.rebalance();
                             }
@@ -135,21 +150,37 @@ final class KafkaCommits {
      * fails if it shows up. Completes with whether a node answered.
      */
     Future<Boolean> commitAsFenced() {
-        KafkaMember.Identity stale = member.flatMap(KafkaMember::fenced).orElseThrow();
-        OffsetCommitRequestData request = stale.sign(requestFor(new Commit(1L << 40, "fenced")));
+        KafkaMember.Fenced stale = member.flatMap(KafkaMember::fenced).orElseThrow();
+        var commit = new Commit(0, "fenced-" + fencedCommits.size());
+        fencedCommits.put(commit, stale);
+        OffsetCommitRequestData request = stale.identity().sign(requestFor(commit));
         return atCoordinator(
                 link ->
                         send(link, request)
                                 .map(
                                         code -> {
                                             partition.expect(
-                                                    !code.equals(Optional.of(Errors.NONE.code())),
+                                                    !code.equals(Optional.of(Errors.NONE.code()))
+                                                            || hasLostItsFence(commit),
                                                     () ->
                                                             "a fenced member of "
                                                                     + group
                                                                     + " has committed");
                                             return code.isPresent();
                                         }));
+    }
+
+    private boolean hasLostItsFence(Commit commit) {
+        KafkaMember.Fenced stale = fencedCommits.get(commit);
+        return stale != null && isLost(stale.joinMoment(), stale.replacedMoment());
+    }
+
+    private boolean isLost(long fromMoment, long toMoment) {
+        return partition.records.clients.lost.hasChange(stateTopicOf(group), fromMoment, toMoment);
+    }
+
+    static String stateTopicOf(String group) {
+        return CoordinatorTopic.KAFKA_OFFSETS.nameOf(CoordinatorTopic.indexOf(group));
     }
 
     private OffsetCommitRequestData requestFor(Commit commit) {
@@ -181,14 +212,14 @@ final class KafkaCommits {
                                                         .errorCode()));
     }
 
-    private boolean committed(Commit commit, Optional<Short> errorCode) {
+    private boolean committed(Commit commit, long sentMoment, Optional<Short> errorCode) {
         member.ifPresent(joined -> errorCode.ifPresent(joined::accepts));
         isGroupMissing = errorCode.equals(Optional.of(Errors.GROUP_ID_NOT_FOUND.code()));
         boolean isStored = errorCode.equals(Optional.of(Errors.NONE.code()));
         if (isStored) {
-            current = commit;
+            confirmed.add(new Confirmed(commit, sentMoment, partition.time.moment()));
         } else {
-            unknown.add(commit);
+            unknown.put(commit, sentMoment);
         }
         return isStored;
     }
@@ -222,12 +253,29 @@ final class KafkaCommits {
     }
 
     private void check(Commit found) {
-        Commit expected = current;
-        partition.expect(
-                found.equals(expected) || unknown.remove(found),
-                () -> "%s went back from %s to %s".formatted(group, expected, found));
-        current = found;
         isVerified = true;
+        Long sentMoment = unknown.remove(found);
+        if (sentMoment == null && !isConfirmed(found)) {
+            partition.expect(
+                    hasLostItsFence(found),
+                    () ->
+                            "%s went back from %s to %s"
+                                    .formatted(group, confirmed.getLast().commit(), found));
+            sentMoment = 0L;
+        }
+        if (sentMoment != null) {
+            confirmed.add(new Confirmed(found, sentMoment, partition.time.moment()));
+        }
+    }
+
+    /** Whether a commit is the latest, or is followed only by lost ones, which are then dropped. */
+    private boolean isConfirmed(Commit found) {
+        Confirmed last = confirmed.getLast();
+        while (!last.commit().equals(found) && isLost(last.sentMoment(), last.knownMoment())) {
+            confirmed.removeLast();
+            last = confirmed.getLast();
+        }
+        return last.commit().equals(found);
     }
 
     private Future<Boolean> atCoordinator(Function<KafkaLink, Future<Boolean>> request) {

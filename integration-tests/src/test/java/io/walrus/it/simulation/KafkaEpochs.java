@@ -26,9 +26,10 @@ final class KafkaEpochs {
     private final List<Numbered> batches = new ArrayList<>();
 
     private final List<Numbered> abandoned = new ArrayList<>();
+    private final List<Numbered> acknowledged = new ArrayList<>();
     private @Nullable Numbered pending;
     private int epoch;
-    private int acknowledgedEpoch;
+
     private int sequence;
 
     KafkaEpochs(KafkaPartition partition) {
@@ -53,16 +54,26 @@ final class KafkaEpochs {
                 .onSuccess(
                         error -> {
                             partition.expect(
-                                    error != Errors.OUT_OF_ORDER_SEQUENCE_NUMBER
+                                    (error != Errors.OUT_OF_ORDER_SEQUENCE_NUMBER
+                                                    || followsLoss(next))
                                             && error != Errors.INVALID_PRODUCER_EPOCH,
                                     () ->
                                             "%s is its producer's next, but got %s"
                                                     .formatted(next, error));
                             if (error == Errors.NONE) {
                                 pending = null;
-                                acknowledgedEpoch = epoch;
+                                acknowledged.add(next);
                             }
                         });
+    }
+
+    private boolean followsLoss(Numbered next) {
+        int at = batches.indexOf(next);
+        return at > 0 && isLost(batches.get(at - 1));
+    }
+
+    private boolean isLost(Numbered one) {
+        return partition.records.isLost(one.batch().records.get(0));
     }
 
     private Numbered newBatch() {
@@ -81,12 +92,16 @@ final class KafkaEpochs {
     }
 
     private Future<?> sendLate(Numbered late) {
-        boolean isFenced = late.numbers().epoch() < acknowledgedEpoch;
+        List<Numbered> fencing =
+                acknowledged.stream()
+                        .filter(one -> one.numbers().epoch() > late.numbers().epoch())
+                        .toList();
         return send(late)
                 .onSuccess(
                         error ->
                                 partition.expect(
-                                        !isFenced || error != Errors.NONE,
+                                        error != Errors.NONE
+                                                || fencing.stream().allMatch(this::isLost),
                                         () ->
                                                 "%s was acknowledged after a later epoch"
                                                         .formatted(late)));

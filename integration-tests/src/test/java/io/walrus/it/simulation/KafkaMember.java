@@ -38,13 +38,18 @@ final class KafkaMember {
         }
     }
 
+    /** An identity that was requested at one moment, and known to be replaced at another. */
+    record Fenced(Identity identity, long joinMoment, long replacedMoment) {}
+
     private final KafkaPartition partition;
     private final String group;
     private final byte[] assignment;
     private String memberId = "";
     private boolean isJoined;
     private Optional<Identity> latest = Optional.empty();
-    private Optional<Identity> fenced = Optional.empty();
+    private Optional<Fenced> fenced = Optional.empty();
+    private long joinMoment;
+    private long latestJoinMoment;
 
     KafkaMember(KafkaPartition partition, String group) {
         this.partition = partition;
@@ -69,7 +74,7 @@ final class KafkaMember {
     }
 
     /** An earlier identity, which the coordinator has replaced. */
-    Optional<Identity> fenced() {
+    Optional<Fenced> fenced() {
         return fenced;
     }
 
@@ -86,6 +91,7 @@ final class KafkaMember {
 
     /** Completes with whether the member has joined and received its assignment. */
     Future<Boolean> join(KafkaLink link) {
+        joinMoment = partition.time.moment();
         var request =
                 new JoinGroupRequestData()
                         .setGroupId(group)
@@ -131,8 +137,11 @@ final class KafkaMember {
                 Arrays.equals(assigned, assignment),
                 () -> "%s got the assignment %s".formatted(group, Arrays.toString(assigned)));
         if (latest.filter(before -> !before.equals(identity)).isPresent()) {
-            fenced = latest;
+            fenced =
+                    Optional.of(
+                            new Fenced(latest.get(), latestJoinMoment, partition.time.moment()));
         }
+        latestJoinMoment = joinMoment;
         latest = Optional.of(identity);
         isJoined = true;
     }

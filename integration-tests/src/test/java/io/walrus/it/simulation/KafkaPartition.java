@@ -117,9 +117,13 @@ final class KafkaPartition {
 
     /** Notes that a node has told a producer or a consumer the offset of a record. */
     void report(long offset, TopicRecord record) {
-        TopicRecord before = reported.putIfAbsent(offset, record);
+        TopicRecord before = reported.get(offset);
+        if (before == null || records.isLost(before)) {
+            reported.put(offset, record);
+            return;
+        }
         expect(
-                before == null || before.equals(record),
+                before.equals(record) || records.isLost(record),
                 () -> "offset %d was %s, and is now %s".formatted(offset, before, record));
     }
 
@@ -144,7 +148,13 @@ final class KafkaPartition {
 
     /** The offset after the last record that a client has been told of. */
     long reportedEnd() {
+        reported.values().removeIf(records::isLost);
         return reported.isEmpty() ? 0 : reported.lastKey() + 1;
+    }
+
+    /** See {@link LostWrites#firstOffsetSince}. */
+    long firstLostSince(long moment) {
+        return records.clients.lost.firstOffsetSince(records.topic, moment);
     }
 
     /** Notes that a consumer has passed over the offsets in {@code [from, end)}. */
@@ -165,7 +175,7 @@ final class KafkaPartition {
                         (offset, record) -> {
                             Optional<TopicRecord> found = records.recordAt(offset);
                             expect(
-                                    found.equals(Optional.of(record)),
+                                    found.equals(Optional.of(record)) || records.isLost(record),
                                     () ->
                                             "%s was reported at offset %d, which holds %s"
                                                     .formatted(record, offset, found));

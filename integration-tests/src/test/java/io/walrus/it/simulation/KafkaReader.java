@@ -57,6 +57,9 @@ final class KafkaReader {
     /** Takes effect at the next poll, since a fetch may be in flight. */
     private OptionalLong resumeAt = OptionalLong.empty();
 
+    /** The position takes account of the writes that were lost before this moment. */
+    private long positionMoment;
+
     KafkaReader(KafkaPartition partition, String group) {
         this.partition = partition;
         this.time = partition.time;
@@ -77,7 +80,24 @@ final class KafkaReader {
                                 .formatted(committed, consumedEnd));
         resumeAt = OptionalLong.empty();
         position = committed;
+        positionMoment = 0;
         epoch = -1;
+    }
+
+    /** Later records reuse the offsets of lost ones, so the consumer moves back to them. */
+    private void rewindAfterLoss() {
+        long firstLost = partition.firstLostSince(positionMoment);
+        positionMoment = time.moment();
+        if (firstLost < position) {
+            consumedEnd = Math.max(consumedEnd, position);
+            position = firstLost;
+            epoch = -1;
+        }
+    }
+
+    /** A reply to a request for offsets that were lost meanwhile is dropped. */
+    private boolean isCurrent() {
+        return partition.firstLostSince(positionMoment) >= position;
     }
 
     long position() {
@@ -87,6 +107,7 @@ final class KafkaReader {
     /** Fetches once, or first finds the leader and validates its position there. */
     Future<?> poll() {
         resumeAt.ifPresent(this::resume);
+        rewindAfterLoss();
         if (leader.filter(KafkaLink::isOpen).isPresent()) {
             return fetch(leader.get());
         }
@@ -132,7 +153,7 @@ final class KafkaReader {
     private void checkEndOfEpoch(OffsetForLeaderEpochResponseData reply) {
         long end = reply.topics().iterator().next().partitions().get(0).endOffset();
         partition.expect(
-                end < 0 || end >= position,
+                end < 0 || end >= position || !isCurrent(),
                 () ->
                         "epoch %d ends at %d, but a consumer has read it up to %d"
                                 .formatted(epoch, end, position));
@@ -169,6 +190,10 @@ final class KafkaReader {
 
     private Future<Void> fetched(
             KafkaLink link, FetchResponseData reply, BiConsumer<Long, TopicRecord> sink) {
+        if (!isCurrent()) {
+            link.close();
+            return Future.succeededFuture();
+        }
         if (reply.errorCode() != Errors.NONE.code()) {
             partition.expect(
                     reply.errorCode() == Errors.FETCH_SESSION_ID_NOT_FOUND.code(),
@@ -276,10 +301,7 @@ final class KafkaReader {
     /** Reads to the end, checks the last commit, and commits once more. */
     void finish() {
         isAtEnd = false;
-        long reportedEnd =
-                partition.records.clients.cluster.setup.mayLoseWrites()
-                        ? 0
-                        : partition.reportedEnd();
+        long reportedEnd = partition.reportedEnd();
         insist("reach the end", () -> poll().map(polled -> isAtEnd && position >= reportedEnd));
         insist("read its committed offset", commits::verify);
         insist("commit", () -> commits.commitAtEnd(position));

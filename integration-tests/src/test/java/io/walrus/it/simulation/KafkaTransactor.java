@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import static io.walrus.it.simulation.TransactionWorkload.TASKS;
 
 import io.vertx.core.Future;
+import io.walrus.it.history.Exemption;
 import io.walrus.it.simulation.TransactionChecker.Attempt;
 import io.walrus.it.simulation.TransactionChecker.Outcome;
 import java.nio.charset.StandardCharsets;
@@ -71,6 +72,11 @@ final class KafkaTransactor implements TransactionClient.Protocol {
         this.ports = ports;
         this.isVersionTwo = version == 2;
         this.requests = new KafkaTransactionRequests(id, id);
+    }
+
+    @Override
+    public String id() {
+        return id;
     }
 
     @Override
@@ -174,6 +180,7 @@ final class KafkaTransactor implements TransactionClient.Protocol {
     @Override
     public Future<Boolean> consume(Attempt attempt) {
         attempt.input = Optional.of(id + " " + nextOffset);
+        attempt.inputState = Optional.of(KafkaCommits.stateTopicOf(id));
         Future<Boolean> added =
                 isVersionTwo
                         ? Future.succeededFuture(true)
@@ -227,7 +234,7 @@ final class KafkaTransactor implements TransactionClient.Protocol {
     /** Version 1 cannot keep a delayed request out of the next transaction of the same epoch. */
     @Override
     public boolean mayContinue() {
-        return isVersionTwo || !hasStrayRequest;
+        return !Exemption.DELAYED_KAFKA_REQUEST.appliesIf(!isVersionTwo && hasStrayRequest);
     }
 
     private <T extends ApiMessage> Future<Answer<T>> call(

@@ -79,6 +79,7 @@ final class KafkaWriter implements RecordProducer.Route {
             return Future.succeededFuture(UNKNOWN);
         }
         KafkaLink link = leader.get();
+        long sentMoment = time.moment();
         return send(link, batch, new Numbers(producerId, 0, (int) batch.sequence))
                 .map(
                         result -> {
@@ -89,6 +90,9 @@ final class KafkaWriter implements RecordProducer.Route {
                             }
                             if (result.errorCode() != Errors.NONE.code()) {
                                 link.close();
+                                return UNKNOWN;
+                            }
+                            if (result.baseOffset() >= partition.firstLostSince(sentMoment)) {
                                 return UNKNOWN;
                             }
                             // The place is unknown while the batch's segment is sealing; the
@@ -106,6 +110,7 @@ final class KafkaWriter implements RecordProducer.Route {
     /** Pipelines a few batches to any node, once. Those that are acknowledged must be in order. */
     Future<?> sendUnnumbered() {
         KafkaLink link = partition.connectToAny();
+        long sentMoment = time.moment();
         List<Future<PartitionProduceResponse>> results = new ArrayList<>();
         for (int left = time.between(1, 6); left > 0; left--) {
             results.add(send(link, partition.records.newUnnumbered(), Numbers.NONE));
@@ -114,7 +119,7 @@ final class KafkaWriter implements RecordProducer.Route {
                 .onSuccess(
                         all -> {
                             link.close();
-                            checkOrder(all.list());
+                            checkOrder(all.list(), partition.firstLostSince(sentMoment));
                         });
     }
 
@@ -126,11 +131,12 @@ final class KafkaWriter implements RecordProducer.Route {
                 .map(result -> Errors.forCode(result.errorCode()));
     }
 
-    private void checkOrder(List<PartitionProduceResponse> results) {
+    private void checkOrder(List<PartitionProduceResponse> results, long firstLost) {
         List<Long> offsets =
                 results.stream()
                         .filter(result -> result.errorCode() == Errors.NONE.code())
                         .map(PartitionProduceResponse::baseOffset)
+                        .filter(offset -> offset < firstLost)
                         .toList();
         partition.expect(
                 offsets.equals(offsets.stream().sorted().toList()),

@@ -20,7 +20,8 @@ import java.util.stream.Stream;
  * of the final log.
  */
 final class KeyLoads {
-    private record Page(Buffer key, long from, long to, List<StoredRecord> records) {}
+    private record Page(
+            Buffer key, long from, long to, List<StoredRecord> records, long sentMoment) {}
 
     private final Clients clients;
     private final String topic;
@@ -42,6 +43,7 @@ final class KeyLoads {
     private Future<?> readFrom(Clients.Session session, Buffer key, long from, int bytesMax) {
         String partition = clients.cluster.servesWholeTopics ? topic + "@0" : topic;
         var read = new RecordCommand.ReadKey(partition, from, bytesMax, key);
+        long sentMoment = clients.time.moment();
         return session.send(clients.time.chance(0.5) ? read : new RecordCommand.History(read))
                 .compose(
                         reply -> {
@@ -49,7 +51,13 @@ final class KeyLoads {
                                 return Future.succeededFuture();
                             }
                             KeyPage page = KeyPage.of(reply);
-                            pages.add(new Page(key, from, page.nextOffset(), recordsIn(page)));
+                            pages.add(
+                                    new Page(
+                                            key,
+                                            from,
+                                            page.nextOffset(),
+                                            recordsIn(page),
+                                            sentMoment));
                             return page.isAtEnd()
                                     ? Future.succeededFuture()
                                     : readFrom(session, key, page.nextOffset(), bytesMax)
@@ -67,14 +75,9 @@ final class KeyLoads {
                 .toList();
     }
 
-    /**
-     * If the run may lose writes, only new pages count. The index must then have forgotten the lost
-     * offsets.
-     */
+    /** A page counts up to the first offset that was lost after its request. */
     void check(Collection<StoredRecord> log) {
-        if (clients.cluster.setup.mayLoseWrites()) {
-            pages.clear();
-        }
+
         List<Buffer> keys =
                 log.stream().flatMap(one -> Stream.ofNullable(one.record().key())).toList();
         for (int left = Math.min(10, keys.size()); left > 0; left--) {
@@ -83,18 +86,20 @@ final class KeyLoads {
         assertThat(keys.isEmpty() || !pages.isEmpty()).as("a read by key has succeeded").isTrue();
         long end = log.stream().mapToLong(StoredRecord::topicOffset).max().orElse(-1) + 1;
         for (Page page : pages) {
+            long valid = Math.min(end, clients.lost.firstOffsetSince(topic, page.sentMoment()));
             List<StoredRecord> expected =
                     log.stream()
                             .filter(one -> page.key().equals(one.record().key()))
                             .filter(
                                     one ->
                                             page.from() <= one.topicOffset()
-                                                    && one.topicOffset() < page.to())
+                                                    && one.topicOffset()
+                                                            < Math.min(valid, page.to()))
                             .sorted(Comparator.comparingLong(StoredRecord::topicOffset))
                             .toList();
             assertThat(page.records())
                     .as("%s of %s from %s to %s", page.key(), topic, page.from(), page.to())
-                    .filteredOn(one -> one.topicOffset() < end)
+                    .filteredOn(one -> one.topicOffset() < valid)
                     .isEqualTo(expected);
         }
     }

@@ -1,18 +1,22 @@
 package io.walrus.it.simulation;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.it.history.Exemption;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.SegmentMetadata;
+import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -72,6 +76,11 @@ final class KeyedLog {
 
     private final NavigableMap<Long, Life> log = new TreeMap<>();
 
+    /** Where each record is that was stored after a loss, for those without a valid reply. */
+    private final Map<TopicRecord, CursorPosition> storedAfterLoss = new HashMap<>();
+
+    private final Set<Integer> sealed = new HashSet<>();
+
     /** The readers' reports wait until the log is known. */
     private final List<Runnable> reports = new ArrayList<>();
 
@@ -87,12 +96,48 @@ final class KeyedLog {
         commitMillis.put(cluster.consensus.state().version(), time.millis());
         for (SegmentMetadata segment : partition.metadata().segments()) {
             segment.baseOffset().ifPresent(base -> bases.putIfAbsent(segment.number(), base));
+            if (segment.count().isPresent() && sealed.add(segment.number())) {
+                readAfterLoss(segment);
+            }
         }
+    }
+
+    /** A producer may give up after a loss, so only the disks show which batches were stored. */
+    private void readAfterLoss(SegmentMetadata segment) {
+        if (!hasLoss() || segment.generation() > 0) {
+            return;
+        }
+        StoredSegment stored = StoredSegment.of(partition.metadata(), segment.number());
+        try (var image = new DiskImage(cluster.machine(segment.replicas().get(0)))) {
+            List<TopicRecord> records = image.records(stored);
+            for (int at = 0;
+                    at < Math.min(records.size(), segment.count().orElse(records.size()));
+                    at++) {
+                storedAfterLoss.put(records.get(at), new CursorPosition(segment.number(), at));
+            }
+        }
+    }
+
+    private boolean hasLoss() {
+        return cluster.lostWrites.hasEntriesOf(partition.topic);
+    }
+
+    /** Whether a record was lost at this offset. Call it after {@link #learn}. */
+    boolean hasLost(StoredRecord stored) {
+        Life life = log.get(stored.topicOffset());
+        return partition.isLost(stored.record())
+                && (life == null || !life.record.equals(stored.record()));
     }
 
     /** The topic offset of a place, whose segment must not follow one that is sealing. */
     long offsetOf(CursorPosition place) {
-        return Objects.requireNonNull(bases.get(place.segment()), place::toString) + place.offset();
+        long offset =
+                Objects.requireNonNull(bases.get(place.segment()), place::toString)
+                        + place.offset();
+        // The next segment reuses the offsets of lost entries.
+        return hasLoss()
+                ? Math.min(offset, bases.getOrDefault(place.segment() + 1, offset))
+                : offset;
     }
 
     /** The place at which a record was written, unless a sealing segment leaves that open. */
@@ -114,6 +159,7 @@ final class KeyedLog {
                 .listening()
                 .map(node -> commitMillis.higherEntry(node.member().view().version()))
                 .map(Map.Entry::getValue)
+                .filter(unheard -> Exemption.STALE_REPLICA.appliesIf(unheard < time.millis()))
                 .orElse(time.millis());
     }
 
@@ -122,12 +168,13 @@ final class KeyedLog {
         reports.add(
                 () -> {
                     Life life = log.get(offset.getAsLong());
+                    boolean isThere = life != null && life.record.equals(record);
                     expect(
-                            life != null && life.record.equals(record),
+                            isThere || partition.isLost(record),
                             () ->
                                     "%s got %s at offset %d, which belongs to %s"
                                             .formatted(reader, record, offset.getAsLong(), life));
-                    if (life != null && millis > life.presentMillis) {
+                    if (life != null && isThere && millis > life.presentMillis) {
                         life.presentMillis = millis;
                         life.presentFor = reader;
                     }
@@ -154,10 +201,13 @@ final class KeyedLog {
      * offsets that belong to no batch.
      */
     void learn(List<RecordProducer.Batch> batches, long end) {
+        readAfterLoss(partition.metadata().lastSegment());
         for (RecordProducer.Batch batch : batches) {
-            for (int i = 0; batch.place != null && i < batch.records.size(); i++) {
-                var life =
-                        new Life(batch.records.get(i), offsetOf(batch.place) + i, batch.sentMillis);
+            CursorPosition promised = partition.promisedPlaceOf(batch);
+            CursorPosition place =
+                    promised == null ? storedAfterLoss.get(batch.records.get(0)) : promised;
+            for (int i = 0; place != null && i < batch.records.size(); i++) {
+                var life = new Life(batch.records.get(i), offsetOf(place) + i, batch.sentMillis);
                 Life other = log.put(life.offset, life);
                 expect(other == null, () -> "%s has replaced %s".formatted(life, other));
             }
@@ -196,7 +246,7 @@ final class KeyedLog {
         expect(life.record.key() != null, () -> life + " has no key, and must stay");
         expect(life.presentMillis <= life.goneMillis, () -> life + " has reappeared");
         expect(
-                life.goneMillis - life.sentMillis >= lagMillis,
+                ageMillisMax(life.sentMillis, life) >= lagMillis,
                 () -> "%s was younger than the minimum lag of %d ms".formatted(life, lagMillis));
         if (ofKey.stream()
                 .anyMatch(
@@ -210,11 +260,18 @@ final class KeyedLog {
             boolean isValue = earlier.record.value() != null;
             long sinceMillis = isValue ? earlier.presentMillis : earlier.sentMillis;
             expect(
-                    life.goneMillis - sinceMillis >= tombstoneMillis,
+                    ageMillisMax(sinceMillis, life) >= tombstoneMillis,
                     () ->
                             "%s had to outlast %s by %d ms"
                                     .formatted(life, earlier, tombstoneMillis));
         }
+    }
+
+    /** The longest that the time until a removal may have seemed to the nodes. */
+    private long ageMillisMax(long sinceMillis, Life removed) {
+        return removed.goneMillis
+                - sinceMillis
+                + cluster.clocks.ageErrorMillis(sinceMillis, removed.goneMillis);
     }
 
     /** Checks that a copy of the partition yields the same table as the log up to its end. */

@@ -32,6 +32,8 @@ final class KeyedReaders {
     private static final String NAME = "audit";
     private static final int FINAL_STEPS_MAX = 1_000;
 
+    private record Acknowledgement(long sentMoment, long confirmedMoment) {}
+
     private final RecordClients partition;
     private final KeyedLog log;
     private final Clients clients;
@@ -44,7 +46,7 @@ final class KeyedReaders {
     private final Set<Long> gotten = new HashSet<>();
 
     private final Set<Long> worked = new HashSet<>();
-    private final Set<Long> acknowledged = new HashSet<>();
+    private final Map<Long, Acknowledgement> acknowledged = new HashMap<>();
 
     /** How far the cursor's reader had come when it sent each commit. */
     private final Map<CursorPosition, LongSupplier> passedAtCommit = new HashMap<>();
@@ -57,7 +59,7 @@ final class KeyedReaders {
         this.clients = partition.clients;
         this.time = clients.time;
         this.topic = partition.metadata().name();
-        clients.insist(new GroupCommand.Set(topic, NAME, 1, 0, 0, topic + "-dead"));
+        clients.createGroup(new GroupCommand.Set(topic, NAME, 1, 0, 0, topic + "-dead"));
     }
 
     /** Some readers are slow, so that compaction overtakes them. */
@@ -114,7 +116,8 @@ final class KeyedReaders {
                         LongSupplier offset = offsetOf(place, stored);
                         log.gone(who, passed, offset);
                         log.present(who, offset, stored.record(), knownMillis);
-                        passed = () -> offset.getAsLong() + 1;
+                        var after = new CursorPosition(place.segment(), place.offset() + 1);
+                        passed = () -> log.offsetOf(after);
                         highestOffset = Math.max(highestOffset, stored.topicOffset());
                     });
             return !next.equals(from);
@@ -145,7 +148,7 @@ final class KeyedReaders {
     private LongSupplier offsetOf(CursorPosition place, StoredRecord stored) {
         if (stored.topicOffset() != StoredRecord.NO_OFFSET) {
             expect(
-                    stored.topicOffset() == log.offsetOf(place),
+                    stored.topicOffset() == log.offsetOf(place) || partition.isLost(place),
                     () -> "%s has moved to %s".formatted(stored, place));
         }
         return () -> log.offsetOf(place);
@@ -215,14 +218,18 @@ final class KeyedReaders {
                     .forEach(
                             (place, stored) -> {
                                 log.present("GETR", offsetOf(place, stored), stored.record(), 0);
-                                expect(gotten.add(idOf(stored)), () -> "GETR repeats " + stored);
+                                expect(
+                                        gotten.add(idOf(stored))
+                                                || partition.isLost(stored.record())
+                                                || clients.lost.hasCursorMove(topic, place),
+                                        () -> "GETR repeats " + stored);
                             });
         }
     }
 
     /** Lets some holds expire, so that compaction removes entries that await redelivery. */
     private Future<Reply> work() {
-        Set<Long> done = Set.copyOf(acknowledged);
+        Map<Long, Acknowledgement> done = Map.copyOf(acknowledged);
         var take = new GroupCommand.Take(topic, NAME, time.between(1, 20), 1 << 20, 3_000, 0);
         return send(new GroupCommand.TakeRecords(take))
                 .compose(
@@ -232,14 +239,17 @@ final class KeyedReaders {
                                         : Future.succeededFuture(reply));
     }
 
-    private Future<Reply> finish(List<Buffer> taken, Set<Long> doneBefore) {
+    private Future<Reply> finish(List<Buffer> taken, Map<Long, Acknowledgement> doneBefore) {
         List<Long> ids = new ArrayList<>();
         for (Buffer entry : taken) {
             Receipt receipt = Receipt.of(entry);
             StoredRecord stored = StoredRecord.decode(Receipt.payloadOf(entry));
             var place = new CursorPosition(receipt.segment(), receipt.offset());
             log.present("the group", offsetOf(place, stored), stored.record(), 0);
-            expect(!doneBefore.contains(idOf(stored)), () -> "the group repeats " + stored);
+            Acknowledgement done = doneBefore.get(idOf(stored));
+            expect(
+                    done == null || isLost(done) || partition.isLost(stored.record()),
+                    () -> "the group repeats " + stored);
             ids.add(idOf(stored));
         }
         if (time.chance(0.2)) {
@@ -247,13 +257,20 @@ final class KeyedReaders {
         }
         worked.addAll(ids);
         List<Receipt> receipts = taken.stream().map(Receipt::of).toList();
+        long sentMoment = time.moment();
         return send(new GroupCommand.Acknowledge(topic, NAME, receipts))
                 .onSuccess(
                         reply -> {
                             if (reply instanceof Reply.Ok) {
-                                acknowledged.addAll(ids);
+                                var done = new Acknowledgement(sentMoment, time.moment());
+                                ids.forEach(id -> acknowledged.put(id, done));
                             }
                         });
+    }
+
+    private boolean isLost(Acknowledgement done) {
+        return clients.lost.hasChange(
+                clients.lost.stateTopicOf(topic, NAME), done.sentMoment(), done.confirmedMoment());
     }
 
     private static long idOf(StoredRecord stored) {
@@ -313,10 +330,18 @@ final class KeyedReaders {
                 .onSuccess(
                         reply ->
                                 expect(
-                                        !(reply instanceof Reply.Err err)
-                                                || (err.code() != ErrorCode.GONE
-                                                        && err.code() != ErrorCode.BAD_REQUEST),
+                                        !isRefusal(reply) || namesLostOffset(command),
                                         () -> "%s was answered with %s".formatted(command, reply)));
+    }
+
+    private static boolean isRefusal(Reply reply) {
+        return reply instanceof Reply.Err err
+                && (err.code() == ErrorCode.GONE || err.code() == ErrorCode.BAD_REQUEST);
+    }
+
+    private boolean namesLostOffset(Command command) {
+        return command instanceof RecordCommand.Locate locate
+                && locate.topicOffset() > clients.lost.firstOffsetSince(topic, 0);
     }
 
     private void expect(boolean isKept, Supplier<String> otherwise) {

@@ -96,7 +96,7 @@ final class LastingFaultRun {
                                                 Feature.TRANSACTIONS,
                                                 Feature.QUIET_TOPICS,
                                                 Feature.DELAYS))));
-        var workloads = new Workloads(clients, features, new TransactionChecker(time, false));
+        var workloads = new Workloads(clients, features, new TransactionChecker(cluster));
         cluster.machines.forEach(machine -> clients.repeat(400, probes::load));
         probes.warmUp();
         time.runFor(STARTED_MILLIS + time.between(1_000, 3_000));

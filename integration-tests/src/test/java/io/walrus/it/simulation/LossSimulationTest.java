@@ -32,7 +32,8 @@ final class LossSimulationTest {
         script.cluster.batches.enable();
         script.cluster.levels.upgrade(
                 time.oneOf(List.of(FeatureLevel.RECOVERY, FeatureLevel.NEWEST)));
-        List<Jobs> topics = List.of(new Jobs(clients, "single", 1), new Jobs(clients, "triple", 3));
+        List<Jobs> topics =
+                List.of(new Jobs(clients, "single", 1, true), new Jobs(clients, "triple", 3, true));
         var transactions = new TransactionsUnderLoss(clients);
         var faults = new LossFaults(clients);
         for (int left = time.between(1, 3); left > 0; left--) {

@@ -46,7 +46,7 @@ final class Machine {
     private Optional<Identity> identity = Optional.empty();
     private int stores;
     private long clockErrorMillis;
-    private boolean hadWrongClock;
+
     private boolean isDark;
     private long capacityBytes = CAPACITY_BYTES;
     private @Nullable Node node;
@@ -104,11 +104,6 @@ final class Machine {
 
     void setClockError(long millis) {
         clockErrorMillis = millis;
-        hadWrongClock = true;
-    }
-
-    boolean hadWrongClock() {
-        return hadWrongClock;
     }
 
     /** Does nothing if the node is running. */
@@ -292,6 +287,13 @@ final class Machine {
         long seed = time.random().nextLong();
         disk = disk.crash(seed);
         raft.cutPower(seed);
+    }
+
+    /** A power cut after which the log has only what was synced. */
+    void loseUnsyncedWrites() {
+        SimulatedDisk before = disk;
+        cutPower();
+        disk = before.crashKeeping(false);
     }
 
     Backup backUp() {

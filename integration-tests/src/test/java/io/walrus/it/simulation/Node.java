@@ -193,6 +193,7 @@ final class Node {
     /** Smaller files save the time that it takes to fill them with zeros. */
     private WalOptions scaledDown(WalOptions log) {
         return log.fileBytes(64 << 10)
+                .observer(cluster.lostWrites.watch(log.observer()))
                 .reserve(64 << 10, log.reservedFor())
                 .clock(
                         Clock.fixed(

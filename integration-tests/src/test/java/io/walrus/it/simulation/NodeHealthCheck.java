@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.walrus.it.history.Exemption;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.node.observe.health.Verdict;
 import io.walrus.node.observe.status.HealthCheck;
@@ -66,7 +67,8 @@ final class NodeHealthCheck implements HealthCheck.Member {
         for (Node node : cluster.serving()) {
             for (Verdict verdict = node.health().verdict();
                     verdict.status() != HealthStatus.HEALTHY
-                            && !refusesOnlyToDropHiddenEntries(verdict);
+                            && !Exemption.SIMULATED_HOLES.appliesIf(
+                                    refusesOnlyToDropHiddenEntries(verdict));
                     verdict = node.health().verdict()) {
                 if (cluster.time.millis() > end) {
                     throw new AssertionError("HealthIsHonest: after convergence, got " + verdict);

@@ -2,6 +2,7 @@ package io.walrus.it.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.it.history.Exemption;
 import io.walrus.it.simulation.Operator.Situation;
 import io.walrus.it.simulation.PartitionModel.State;
 import io.walrus.metadata.FeatureLevel;
@@ -166,7 +167,7 @@ final class OperatorSimulationTest {
             operator.step(List.of(settings::changeAny));
         }
         // At earlier levels, a reader before a marker still holds its segment back.
-        if (operator.hasSafeguards()) {
+        if (!Exemption.OLDER_FEATURE_LEVEL.appliesIf(!operator.hasSafeguards())) {
             settings.expireEverything();
         }
     }

@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import static io.walrus.it.simulation.Script.TOPIC;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.it.history.Exemption;
 import io.walrus.it.simulation.Operator.Situation;
 import io.walrus.it.simulation.PartitionModel.Slot;
 import io.walrus.it.simulation.PartitionModel.State;
@@ -165,7 +166,7 @@ final class OperatorWorkload {
 
     /** A leader that fails before its first append leaves an empty segment. */
     void failOver() {
-        if (hadLoss && !operator.hasSafeguards()) {
+        if (Exemption.OLDER_FEATURE_LEVEL.appliesIf(hadLoss && !operator.hasSafeguards())) {
             // At this level, a new coordinator cannot tell that a transaction began after the loss,
             // and aborts it.
             endTransactions();

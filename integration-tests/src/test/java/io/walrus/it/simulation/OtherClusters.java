@@ -2,6 +2,7 @@ package io.walrus.it.simulation;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.backup.BackupCommands;
+import io.walrus.it.history.Exemption;
 import io.walrus.it.simulation.Features.Feature;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.TopicMetadata;
@@ -37,8 +38,9 @@ final class OtherClusters {
      * Waits while a segment is sealing, because a copy could then arrive at other topic offsets.
      */
     void copyDisks() {
-        if (SharedTopic.partitionsOf(cluster, SharedTopic.TOPIC).stream()
-                .anyMatch(topic -> topic.lastSegment().baseOffset().isEmpty())) {
+        if (Exemption.COPIED_DISKS.appliesIf(
+                SharedTopic.partitionsOf(cluster, SharedTopic.TOPIC).stream()
+                        .anyMatch(topic -> topic.lastSegment().baseOffset().isEmpty()))) {
             time.afterMillis(100, this::copyDisks);
             return;
         }

@@ -2,6 +2,7 @@ package io.walrus.it.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.it.history.Exemption;
 import io.walrus.protocol.Retention;
 import io.walrus.protocol.StoredRecord;
 import io.walrus.protocol.TopicRecord;
@@ -142,7 +143,10 @@ final class PartitionModel {
         return readable(from).size()
                 + slots.stream()
                         .skip(Math.max(from, stable()))
-                        .filter(slot -> slot.state != State.MARKER)
+                        .filter(
+                                slot ->
+                                        Exemption.OPEN_TRANSACTION.appliesIf(
+                                                slot.state != State.MARKER))
                         .count();
     }
 

@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.walrus.it.history.Exemption;
 import io.walrus.metadata.raft.storage.SimulatedRaftDisk;
 import io.walrus.metadata.raft.storage.SimulatedRaftDisk.Frame;
 import io.walrus.wal.sim.SimulatedDisk;
@@ -25,6 +26,11 @@ final class RaftFiles {
     private final Timeline time;
     private SimulatedDisk disk = new SimulatedDisk(0);
 
+    /**
+     * The record of the end is not synced with each append, so a power cut may leave an old one.
+     */
+    private boolean hasLostPower;
+
     RaftFiles(int id, Timeline time) {
         this.id = id;
         this.time = time;
@@ -32,6 +38,7 @@ final class RaftFiles {
 
     /** Opens the files for a new run of the node. */
     RaftReplica open(RaftEntry known) {
+        hasLostPower = false;
         return new RaftReplica(id, new SimulatedRaftDisk(disk), known);
     }
 
@@ -43,6 +50,7 @@ final class RaftFiles {
         // The manual requires this of a disk.
         disk.keepSectorsWhole();
         disk = disk.crash(seed);
+        hasLostPower = true;
     }
 
     SimulatedDisk copy() {
@@ -72,11 +80,13 @@ final class RaftFiles {
         Path file = newestFile();
         Frame first = time.oneOf(frames.subList(Math.max(0, frames.size() - 5), frames.size()));
         int inside = time.between(first.start(), first.end() - 1);
-        switch (time.between(0, 5)) {
+        switch (Exemption.ERASED_RAFT_TAIL.appliesIf(hasLostPower)
+                ? time.between(0, 4)
+                : time.between(0, 5)) {
             case 0, 1 -> flipBitInLastFrame();
             case 2 -> truncate(file, inside);
             case 3 -> truncate(file, first.start());
-            case 4 -> {
+            case 5 -> {
                 // Without the record of the end, zeros would be a write that never happened.
                 disk.files(END::equals).forEach(disk::put);
                 zero(file, time.chance(0.5) ? first.start() : inside);

@@ -44,7 +44,7 @@ final class RecordClients {
      */
     final String wireName;
 
-    private final String topic;
+    final String topic;
 
     private final Timeline time;
     private final List<RecordProducer> producers = new ArrayList<>();
@@ -138,22 +138,41 @@ final class RecordClients {
         for (StoredRecord stored : records) {
             var now = new Seen(new CursorPosition(batch.nextSegment(), offset++), stored.record());
             if (stored.topicOffset() != StoredRecord.NO_OFFSET) {
-                Seen before = seen.put(stored.topicOffset(), now);
-                expect(
-                        before == null || before.equals(now),
-                        () ->
-                                "offset %d was %s, and is now %s"
-                                        .formatted(stored.topicOffset(), before, now));
+                note(stored.topicOffset(), now);
             }
         }
         return records;
     }
 
+    private void note(long offset, Seen now) {
+        Seen before = seen.get(offset);
+        if (before == null || isLost(before.place())) {
+            seen.put(offset, now);
+        } else {
+            expect(
+                    before.equals(now) || isLost(now.place()),
+                    () -> "offset %d was %s, and is now %s".formatted(offset, before, now));
+        }
+    }
+
+    boolean isLost(CursorPosition place) {
+        return clients.lost.hasEntry(topic, place);
+    }
+
+    boolean isLost(TopicRecord record) {
+        return clients.lost.hasRecord(topic, record);
+    }
+
+    /** Returns where a batch was acknowledged, unless it was lost there. */
+    @Nullable CursorPosition promisedPlaceOf(RecordProducer.Batch batch) {
+        return batch.place == null || isLost(batch.place) ? null : batch.place;
+    }
+
     private Optional<Map.Entry<Long, Seen>> anySeen() {
         return seen.isEmpty()
                 ? Optional.empty()
-                : Optional.ofNullable(
-                        seen.ceilingEntry(time.random().nextLong(seen.lastKey() + 1)));
+                : Optional.ofNullable(seen.ceilingEntry(time.random().nextLong(seen.lastKey() + 1)))
+                        .filter(entry -> !isLost(entry.getValue().place()));
     }
 
     /** LOCATE must agree with READR, on every node and at any time. */
@@ -169,16 +188,17 @@ final class RecordClients {
                 .onSuccess(
                         reply ->
                                 expect(
-                                        reply instanceof Reply.Err err
-                                                ? err.code() != ErrorCode.BAD_REQUEST
-                                                        && (err.code() != ErrorCode.GONE
-                                                                || locate.topicOffset() < trimAsked)
-                                                : reply.equals(
-                                                        new Reply.Place(
-                                                                place.segment(), place.offset())),
+                                        isLost(place) || agrees(reply, locate.topicOffset(), place),
                                         () ->
                                                 "%s was answered with %s instead of %s"
                                                         .formatted(locate, reply, place)));
+    }
+
+    private boolean agrees(Reply located, long offset, CursorPosition place) {
+        return located instanceof Reply.Err err
+                ? err.code() != ErrorCode.BAD_REQUEST
+                        && (err.code() != ErrorCode.GONE || offset < trimAsked)
+                : located.equals(new Reply.Place(place.segment(), place.offset()));
     }
 
     /**
@@ -237,6 +257,7 @@ final class RecordClients {
                 () ->
                         "it starts at %d after trims to between %d and %d"
                                 .formatted(start, trimConfirmed, trimAsked));
+        seen.values().removeIf(one -> isLost(one.place()));
         Map<Buffer, Seen> byKey = readAll(start);
         producers.forEach(RecordProducer::checkOrder);
         producers.forEach(producer -> producer.batches.forEach(batch -> check(batch, byKey)));
@@ -272,7 +293,8 @@ final class RecordClients {
     }
 
     private void check(RecordProducer.Batch batch, Map<Buffer, Seen> byKey) {
-        CursorPosition first = batch.place == null ? placeOf(batch, byKey) : batch.place;
+        CursorPosition promised = promisedPlaceOf(batch);
+        CursorPosition first = promised == null ? placeOf(batch, byKey) : promised;
         CursorPosition beginning = metadata().beginning();
         for (int i = 0; first != null && i < batch.records.size(); i++) {
             var place = new CursorPosition(first.segment(), first.offset() + i);
@@ -321,7 +343,7 @@ final class RecordClients {
     }
 
     void expect(boolean isKept, Supplier<String> otherwise) {
-        if (!isKept && !clients.cluster.setup.mayLoseWrites()) {
+        if (!isKept) {
             time.fail(topic + ": " + otherwise.get());
         }
     }

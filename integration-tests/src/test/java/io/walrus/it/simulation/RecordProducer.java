@@ -157,12 +157,13 @@ final class RecordProducer {
     private void answered(Batch batch, Reply reply, boolean isAfterAcknowledged) {
         if (reply instanceof Reply.Place stored) {
             var place = new CursorPosition(stored.segment(), stored.offset());
+            CursorPosition before = partition.promisedPlaceOf(batch);
             partition.expect(
-                    batch.place == null || batch.place.equals(place),
+                    before == null || before.equals(place) || partition.isLost(place),
                     () ->
                             "%s was acknowledged at %s, and again at %s"
-                                    .formatted(batch, batch.place, place));
-            batch.place = place;
+                                    .formatted(batch, before, place));
+            batch.place = before == null ? place : before;
             while (acknowledged < batches.size() && batches.get(acknowledged).place != null) {
                 acknowledged++;
             }
@@ -170,15 +171,28 @@ final class RecordProducer {
                 && reply instanceof Reply.Err err
                 && err.code() == ErrorCode.OUT_OF_ORDER) {
             partition.expect(
-                    false, () -> "%s follows acknowledged ones, but got %s".formatted(batch, err));
+                    followsLoss(batch),
+                    () -> "%s follows acknowledged ones, but got %s".formatted(batch, err));
             hasGivenUp = true;
         }
     }
 
+    /** A lost batch leaves a gap in the numbers, which the partition must not accept silently. */
+    private boolean followsLoss(Batch batch) {
+        int at = batches.indexOf(batch);
+        return batches.subList(Math.max(0, at - 1), at + 1).stream()
+                .anyMatch(one -> partition.isLost(one.records.get(0)));
+    }
+
     void checkOrder() {
-        for (int at = 1; at < acknowledged; at++) {
-            CursorPosition before = Objects.requireNonNull(batches.get(at - 1).place);
-            Batch batch = batches.get(at);
+        List<Batch> stored =
+                batches.stream()
+                        .limit(acknowledged)
+                        .filter(batch -> partition.promisedPlaceOf(batch) != null)
+                        .toList();
+        for (int at = 1; at < stored.size(); at++) {
+            CursorPosition before = Objects.requireNonNull(stored.get(at - 1).place);
+            Batch batch = stored.get(at);
             partition.expect(
                     before.compareTo(Objects.requireNonNull(batch.place)) < 0,
                     () ->

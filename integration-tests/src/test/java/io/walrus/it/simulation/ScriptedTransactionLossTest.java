@@ -181,7 +181,7 @@ final class ScriptedTransactionLossTest {
                     assertThat(
                                     test.clients.await(
                                             kafka.consume(
-                                                    new TransactionChecker(test.time, false)
+                                                    new TransactionChecker(test.cluster)
                                                             .begin(kafka.id))))
                             .isTrue();
 

@@ -84,13 +84,13 @@ record Setup(
     enum Risk {
         /** No fault destroys data. */
         NONE,
-        /** One machine has all the trouble with its disk. */
+        /** One machine has all the trouble with its disk, and may lose unsynced writes. */
         ONE_BAD_DISK,
         /** Nodes leave or are removed without force, and join again later. */
         MEMBERSHIP,
         /**
-         * Power cuts without a sync for each append. They may lose the last moments, but must not
-         * stop a topic.
+         * Any machines lose power without a sync for each append. {@link LostWrites} records what
+         * that takes from all replicas.
          */
         UNSYNCED_POWER_CUTS
     }
@@ -112,11 +112,6 @@ record Setup(
                 rebalancing,
                 zones,
                 Rewriting.AS_IN_PRODUCTION);
-    }
-
-    /** Without a sync for each append, a power cut may take acknowledged entries. */
-    boolean mayLoseWrites() {
-        return risk == Risk.UNSYNCED_POWER_CUTS;
     }
 
     static Setup choose(Timeline time) {

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.BatchCodec;
 import io.walrus.internal.WholeBatch;
+import io.walrus.it.history.Exemption;
 import io.walrus.it.simulation.Features.Feature;
 import io.walrus.it.simulation.TransactionChecker.Attempt;
 import io.walrus.it.simulation.TransactionChecker.Outcome;
@@ -88,7 +89,7 @@ final class SharedTopic {
         this.time = clients.time;
         this.features = features;
         this.loads = new KeyLoads(clients, TOPIC);
-        this.checker = new TransactionChecker(time, clients.cluster.setup.mayLoseWrites());
+        this.checker = new TransactionChecker(clients.cluster);
         this.sizes = new StoredSizes(time);
     }
 
@@ -270,7 +271,12 @@ final class SharedTopic {
             partition.values().removeIf(one -> one.partition() != catalog.partition());
             checker.checkCopy(name, found.keySet(), partition::containsKey);
             partition.values().removeIf(one -> one.stored().topicOffset() >= catalog.endOffset());
-            partition.keySet().removeIf(value -> omitsTransactions && !places.containsKey(value));
+            partition
+                    .keySet()
+                    .removeIf(
+                            value ->
+                                    Exemption.UNFINISHED_UPLOAD.appliesIf(
+                                            omitsTransactions && !places.containsKey(value)));
             promised.addAll(partition.keySet());
         }
         compareValues(name, found, promised);
@@ -287,7 +293,9 @@ final class SharedTopic {
                     time.runFor(1_000);
                     return isSettled(readers.cluster);
                 });
-        compare(copy, read(readers, TOPIC), promised);
+        Map<String, Found> found = read(readers, TOPIC);
+        checker.checkFork(copy, found.keySet());
+        compareValues(copy, found, promised);
     }
 
     /** Returns whether all transactions in the sealed segments have ended. */
@@ -305,7 +313,8 @@ final class SharedTopic {
         for (String value : values) {
             Found expected = original.get(value);
             expect(
-                    expected != null && expected.equals(found.get(value)),
+                    (expected != null && expected.equals(found.get(value)))
+                            || checker.isInDoubt(value),
                     () ->
                             "%s has %s at %s, expected it at %s"
                                     .formatted(copy, value, found.get(value), expected));
@@ -331,7 +340,7 @@ final class SharedTopic {
     }
 
     private void expect(boolean isKept, Supplier<String> otherwise) {
-        if (!isKept && !clients.cluster.setup.mayLoseWrites()) {
+        if (!isKept) {
             time.fail(TOPIC + ": " + otherwise.get());
         }
     }

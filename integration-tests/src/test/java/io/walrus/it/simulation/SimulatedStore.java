@@ -121,10 +121,6 @@ final class SimulatedStore {
         objects.computeIfAbsent(key, deletedAfterDamage::get);
     }
 
-    boolean hadDamage() {
-        return !everDamaged.isEmpty();
-    }
-
     boolean isLost(String key) {
         return Optional.empty().equals(damage.get(key));
     }

@@ -1,8 +1,6 @@
 package io.walrus.it.simulation;
 
-import io.walrus.it.history.Defect;
 import io.walrus.it.history.HistoryChecker;
-import io.walrus.it.history.Violation;
 import io.walrus.it.simulation.Features.Feature;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.FeatureLevel;
@@ -12,9 +10,11 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * One run: clients use some topics while faults come and go. Then the faults stop, the cluster must
@@ -41,7 +41,8 @@ final class Simulation {
             Set<Feature> happened,
             Set<String> batchEvents,
             Set<String> tieringCommands,
-            Set<String> attachEvents) {}
+            Set<String> attachEvents,
+            Set<String> lossEvents) {}
 
     private final Timeline time;
     private final Cluster cluster;
@@ -92,7 +93,20 @@ final class Simulation {
                 simulation.happened,
                 simulation.cluster.batches.observed,
                 simulation.cluster.tiering.map(checks -> checks.commands).orElse(Set.of()),
-                simulation.attachments.map(operator -> operator.events).orElse(Set.of()));
+                simulation.attachments.map(operator -> operator.events).orElse(Set.of()),
+                simulation.lossEvents());
+    }
+
+    private Set<String> lossEvents() {
+        Map<String, Boolean> events =
+                Map.of(
+                        "lost on all replicas",
+                        !cluster.lostWrites.isEmpty(),
+                        "left on one replica",
+                        cluster.lostWrites.hadLastCopy(),
+                        "waited for a node",
+                        cluster.hasNamedAwaitedNode);
+        return events.keySet().stream().filter(events::get).collect(Collectors.toSet());
     }
 
     private void run() {
@@ -136,8 +150,7 @@ final class Simulation {
         users.ifPresent(
                 changes ->
                         changes.check(quota.map(DefaultQuota::relaxed).orElse(AccessPolicy.NONE)));
-        HistoryChecker.check(clients.history.history()).stream()
-                .filter(this::isPromised)
+        HistoryChecker.check(cluster.lostWrites.revise(clients.history.history()))
                 .forEach(violation -> time.fail(violation.toString()));
 
         if (features.has(Feature.SECOND_CLUSTER)) {
@@ -200,7 +213,9 @@ final class Simulation {
         // Late ACKs and delayed requests still arrive.
         time.runUntil(() -> quota.isPresent() || clients.isIdle(), DRAIN_MILLIS_MAX);
         time.runFor(Network.DELAY_MILLIS_MAX);
-        new Convergence(cluster).await();
+        new Convergence(cluster).awaitIdle();
+        cluster.clocks.correct();
+        clients.createLostGroups();
         if (features.hasAny(Feature.BATCHES, Feature.MERGING, Feature.QUOTAS)) {
             cluster.levels.upgrade(FeatureLevel.SAFEGUARDS);
         }
@@ -249,10 +264,7 @@ final class Simulation {
         if (features.needsStore()) {
             missing.add(Feature.TIERING);
         }
-        if (cluster.machines.stream().anyMatch(Machine::hadWrongClock)) {
-            // Segments that were dated in the future do not age.
-            missing.remove(Feature.MERGING);
-        }
+
         missing.removeAll(happened);
         return missing;
     }
@@ -268,13 +280,5 @@ final class Simulation {
         cluster.tiering.ifPresent(TieringChecks::awaitUploads);
         StoredStreams.awaitSettled(cluster);
         NodeHealthCheck.awaitHealthy(cluster);
-    }
-
-    /**
-     * Without a sync for each append, a power cut may take any of the last writes, but must not
-     * stop anything.
-     */
-    private boolean isPromised(Violation violation) {
-        return !cluster.setup.mayLoseWrites() || violation.defect() == Defect.NOT_RECOVERED;
     }
 }

@@ -35,6 +35,7 @@ final class SparseTopic {
     private final NavigableMap<CursorPosition, String> followed = new TreeMap<>();
     private final NavigableMap<CursorPosition, String> worked = new TreeMap<>();
     private final Set<String> taken = new HashSet<>();
+    private final List<String> repeated = new ArrayList<>();
     private CursorPosition next = CursorPosition.START;
     private int values;
 
@@ -42,7 +43,7 @@ final class SparseTopic {
         this.clients = clients;
         this.time = clients.time;
         clients.insist(new Command.Register(TOPIC));
-        clients.insist(new GroupCommand.Set(TOPIC, "workers", 1, 0, 0, TOPIC + ".dead"));
+        clients.createGroup(new GroupCommand.Set(TOPIC, "workers", 1, 0, 0, TOPIC + ".dead"));
         clients.repeat(500, this::append);
         clients.repeat(500, this::follow);
         clients.repeat(800, this::get);
@@ -125,13 +126,18 @@ final class SparseTopic {
                         reply -> {
                             if (reply instanceof Reply.Entries all) {
                                 for (Buffer entry : all.entries()) {
-                                    expect(
-                                            !isHidden(entry.toString())
-                                                    && taken.add(entry.toString()),
-                                            "GETB returns " + entry);
+                                    noteGotten(entry.toString());
                                 }
                             }
                         });
+    }
+
+    /** A repetition is judged at the end, when the place of every entry is known. */
+    private void noteGotten(String value) {
+        expect(!isHidden(value), "GETB returns " + value);
+        if (!taken.add(value)) {
+            repeated.add(value);
+        }
     }
 
     /** Lets some holds expire, so that their entries are read again by place. */
@@ -173,17 +179,32 @@ final class SparseTopic {
         while (!clients.await(follow()) && steps++ < FINAL_STEPS_MAX) {
             time.runFor(1);
         }
-        while (worked.size() < followed.size() && steps++ < FINAL_STEPS_MAX) {
+        while (!worked.keySet().containsAll(withoutLost(followed).keySet())
+                && steps++ < FINAL_STEPS_MAX) {
             clients.await(work());
             time.runFor(50);
         }
+        followed.forEach(
+                (place, value) ->
+                        expect(
+                                !repeated.contains(value)
+                                        || clients.lost.hasCursorMove(TOPIC, place),
+                                "GETB repeats " + value));
         expect(
-                followed.entrySet().containsAll(acknowledged.entrySet()),
+                followed.entrySet().containsAll(withoutLost(acknowledged).entrySet()),
                 "READ found %s of %s".formatted(followed, acknowledged));
         expect(
                 followed.values().stream().noneMatch(SparseTopic::isHidden),
                 "READ found " + followed);
-        expect(worked.equals(followed), "the group got %s of %s".formatted(worked, followed));
+        expect(
+                withoutLost(worked).equals(withoutLost(followed)),
+                "the group got %s of %s".formatted(worked, followed));
+    }
+
+    private Map<CursorPosition, String> withoutLost(Map<CursorPosition, String> entries) {
+        var kept = new TreeMap<>(entries);
+        kept.keySet().removeIf(place -> clients.lost.hasEntry(TOPIC, place));
+        return kept;
     }
 
     private static boolean isHidden(String value) {

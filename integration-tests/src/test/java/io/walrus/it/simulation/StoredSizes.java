@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.walrus.it.history.Exemption;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.format.StoredSegment;
@@ -35,7 +36,8 @@ final class StoredSizes {
     void check(Cluster cluster) {
         for (TopicMetadata topic : cluster.consensus.state().topics().values()) {
             if (topic.name().startsWith(SharedTopic.TOPIC)
-                    && !excused.contains(topic.topicName())) {
+                    && !Exemption.OLDER_FEATURE_LEVEL.appliesIf(
+                            excused.contains(topic.topicName()))) {
                 topic.segments().forEach(segment -> check(cluster, topic, segment));
             }
         }
@@ -47,7 +49,8 @@ final class StoredSizes {
         for (Node node : cluster.serving()) {
             PackedSegments packed = node.store().packed();
             // The original of an interrupted segment may also hold appends that were not counted.
-            if (packed.isPacked(stored) || segment.isFromBackup()) {
+            if (packed.isPacked(stored)
+                    || (segment.isFromBackup() && segment.replicas().contains(node.id()))) {
                 check("node " + node.id(), packed.storedBytes(stored), segment, stored);
             }
         }

@@ -53,17 +53,9 @@ final class StoredStreams {
     private static Optional<String> leak(Node node, ClusterMetadata state) {
         return node.store().segments().stream()
                 .filter(held -> !held.isAt(node.id(), node.member().holder.storeId(), state))
-                .filter(held -> !mayHaveUncountedEntries(node, held, state))
+                .filter(held -> !node.store().setAside().keeps(held, state))
                 .map(held -> "keeps " + held + ", of which it is not a replica")
                 .min(String::compareTo);
-    }
-
-    /** A node that was left out of a seal keeps what it had written, for as long as the segment. */
-    private static boolean mayHaveUncountedEntries(
-            Node node, StoredSegment held, ClusterMetadata state) {
-        return held.generation() == 0
-                && held.knownIn(state).filter(segment -> !segment.isOffloaded()).isPresent()
-                && !node.store().packed().isPacked(held);
     }
 
     private static Optional<String> undescribed(Node node, ClusterMetadata state) {

@@ -130,12 +130,12 @@ final class TieredTopics {
         }
         CursorPosition place = segment.placeOf(time.random().nextLong(segment.records()));
         var read = new Command.Read(history, place.segment(), place.offset(), time.between(1, 200));
-        return clients.connect().send(read).onSuccess(reply -> checkRead(place, reply));
+        return clients.connect().send(read).onSuccess(reply -> checkRead(segment, place, reply));
     }
 
     /** Nothing is given up in these runs, so a reader gets the entry at its place, or must wait. */
-    private void checkRead(CursorPosition place, Reply reply) {
-        boolean mayBeLost = store.hadDamage();
+    private void checkRead(SegmentMetadata segment, CursorPosition place, Reply reply) {
+        boolean mayBeLost = checks.hasDamagedObject(topic(), segment);
         boolean isKept =
                 reply instanceof Reply.Err err
                         ? err.code().mayRetry()

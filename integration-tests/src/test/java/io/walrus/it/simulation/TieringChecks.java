@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.walrus.it.history.Exemption;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.FoldCommand;
@@ -117,8 +118,8 @@ final class TieringChecks {
      * Any node may drop the replicas once a copy is published, so it must be whole from then on.
      */
     private void check(SegmentMetadata segment, RemoteCopy copy) {
-        if (!begun.contains(RemoteCopy.withoutLocation(copy.object().key()))) {
-            // The cluster that has written it may delete it at any time.
+        if (Exemption.OTHER_CLUSTER.appliesIf(
+                !begun.contains(RemoteCopy.withoutLocation(copy.object().key())))) {
             return;
         }
         List<String> keys = keysOf(copy).toList();
@@ -298,6 +299,22 @@ final class TieringChecks {
                 .flatMap(segment -> segment.remote().stream())
                 .flatMap(this::keysOf)
                 .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Whether a fault has hit an object of a segment, or of the one that has replaced it since. */
+    boolean hasDamagedObject(TopicMetadata topic, SegmentMetadata segment) {
+        return Exemption.DAMAGED_OBJECT.appliesIf(
+                Stream.concat(
+                                Stream.of(segment),
+                                topic.segments().stream()
+                                        .filter(
+                                                now ->
+                                                        now.number() <= segment.lastNumber()
+                                                                && segment.number()
+                                                                        <= now.lastNumber()))
+                        .flatMap(one -> one.remote().stream())
+                        .flatMap(this::keysOf)
+                        .anyMatch(store::wasDamaged));
     }
 
     Stream<String> keysOf(RemoteCopy copy) {

@@ -29,6 +29,7 @@ final class Timeline {
     private final long startMillis;
     private long nowNanos;
     private long scheduled;
+    private long moments;
 
     Timeline(long seed, Optional<Consumer<String>> trace) {
         this(seed, trace, NodeProcess.START_MILLIS);
@@ -46,6 +47,11 @@ final class Timeline {
 
     long millis() {
         return nowNanos / MILLI;
+    }
+
+    /** Returns a number above all earlier ones, which orders what happens at the same time. */
+    long moment() {
+        return ++moments;
     }
 
     /** The time that a correct wall clock shows. */

@@ -11,11 +11,12 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.TreeSet;
 
 /** The producers and readers of one topic. They record what they see in the history. */
 final class TopicClients {
@@ -25,11 +26,8 @@ final class TopicClients {
     private final Timeline time;
     private final HistoryRecorder history;
 
-    /**
-     * The last place of an acknowledged entry. Not valid for a topic that is deleted during the
-     * run.
-     */
-    private Place lastAcked = new Place(0, 0);
+    /** The places of the acknowledged entries. Not valid for a topic that is deleted in the run. */
+    private final NavigableSet<CursorPosition> acked = new TreeSet<>();
 
     /** Where each following reader is, by the node that it keeps using. */
     private final Map<Integer, Place> tails = new HashMap<>();
@@ -84,7 +82,7 @@ final class TopicClients {
         if (reply instanceof Reply.Place stored) {
             var place = new Place(stored.segment(), stored.offset());
             call.ackedAt(place);
-            lastAcked = Collections.max(List.of(lastAcked, place));
+            acked.add(new CursorPosition(stored.segment(), stored.offset()));
         } else if (reply instanceof Reply.Err err && !err.code().mayHaveHappened()) {
             call.refused(err.toString());
         } else {
@@ -156,7 +154,8 @@ final class TopicClients {
     Future<?> follow(Machine through) {
         Clients.Session session = clients.connect(through);
         Place from = tails.getOrDefault(through.id, new Place(1, 0));
-        boolean hasEntry = from.compareTo(lastAcked) <= 0 && !clients.cluster.setup.mayLoseWrites();
+        List<CursorPosition> later =
+                List.copyOf(acked.tailSet(new CursorPosition((int) from.segment(), from.offset())));
         Command.OnTopic request =
                 time.chance(0.3)
                         ? new Command.Wait(
@@ -176,7 +175,7 @@ final class TopicClients {
                                     call.found(batch.entries().get(0).toString());
                                 }
                             }
-                            if (hasEntry
+                            if (!later.stream().allMatch(this::isLost)
                                     && !(reply instanceof Reply.Err)
                                     && !(reply instanceof Reply.Ok)
                                     && tail.equals(from)) {
@@ -185,6 +184,10 @@ final class TopicClients {
                                                 .formatted(session.node(), request, reply));
                             }
                         });
+    }
+
+    private boolean isLost(CursorPosition place) {
+        return clients.lost.hasEntry(topic, place);
     }
 
     Future<?> roll() {

@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import io.walrus.it.history.Exemption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -43,7 +44,10 @@ final class TransactionChecker {
     enum Delivery {
         EXACTLY_ONCE,
         AT_LEAST_ONCE,
-        AT_MOST_ONCE
+        /** Each unanswered request may take some consecutive values. */
+        AT_MOST_ONCE,
+        /** The reader stops after one request. */
+        SAMPLE
     }
 
     /** A transaction, or a plain append. */
@@ -55,12 +59,23 @@ final class TransactionChecker {
         /** Only the values in topics that are never deleted. */
         private final List<String> values = new ArrayList<>();
 
+        /** The internal topics of its coordinator, and of the group that has its input. */
+        Optional<String> coordinator = Optional.empty();
+
+        Optional<String> inputState = Optional.empty();
+
+        /** When its producer asked for the epoch, and when it learned the outcome. */
+        long beginMoment;
+
+        long endMoment = Long.MAX_VALUE;
+
         private Attempt(String producer) {
             this.producer = producer;
         }
 
         private boolean mayBeCommitted() {
-            return outcome == Outcome.UNKNOWN || outcome == Outcome.COMMITTED;
+            return outcome == Outcome.COMMITTED
+                    || Exemption.UNANSWERED_REQUEST.appliesIf(outcome == Outcome.UNKNOWN);
         }
 
         @Override
@@ -76,6 +91,7 @@ final class TransactionChecker {
         final String partition;
         private final Delivery delivery;
         private final Set<String> values = new LinkedHashSet<>();
+        int unansweredRequests;
 
         private Reading(String name, String partition, Delivery delivery) {
             this.name = name + " of " + partition;
@@ -84,10 +100,20 @@ final class TransactionChecker {
         }
 
         void add(String value) {
+            add(value, false);
+        }
+
+        /**
+         * @param isRewound whether the reader's position after this value was lost
+         */
+        void add(String value, boolean isRewound) {
             checkCommitted(value);
             expect(
                     Check.DUPLICATE,
-                    values.add(value) || delivery == Delivery.AT_LEAST_ONCE,
+                    values.add(value)
+                            || delivery == Delivery.AT_LEAST_ONCE
+                            || isRewound
+                            || lost.hasValue(value),
                     () -> "%s got %s twice".formatted(name, value));
         }
 
@@ -99,20 +125,40 @@ final class TransactionChecker {
             Attempt writer = writers.get(value);
             expect(
                     Check.ABORTED_READ,
-                    writer != null && writer.mayBeCommitted(),
+                    writer != null && (writer.mayBeCommitted() || hasLostDecision(writer)),
                     () -> "%s got %s from %s".formatted(name, value, writer));
         }
     }
 
     private final Timeline time;
-    private final boolean mayLoseWrites;
+    private final LostWrites lost;
     private final List<Attempt> attempts = new ArrayList<>();
     private final Map<String, Attempt> writers = new HashMap<>();
     private final List<Reading> readings = new ArrayList<>();
 
-    TransactionChecker(Timeline time, boolean mayLoseWrites) {
-        this.time = time;
-        this.mayLoseWrites = mayLoseWrites;
+    TransactionChecker(Cluster cluster) {
+        this.time = cluster.time;
+        this.lost = cluster.lostWrites;
+    }
+
+    /** Whether no replica has a value any more, or the decision about it. */
+    boolean isInDoubt(String value) {
+        Attempt writer = writers.get(value);
+        return lost.hasValue(value) || (writer != null && hasLostDecision(writer));
+    }
+
+    private boolean hasLostDecision(Attempt attempt) {
+        return hasLostChange(attempt.coordinator, attempt);
+    }
+
+    private boolean hasLostChange(Optional<String> state, Attempt attempt) {
+        return state.filter(topic -> lost.hasChange(topic, attempt.beginMoment, attempt.endMoment))
+                .isPresent();
+    }
+
+    /** The values of a transaction that must still take effect together. */
+    private List<String> boundValues(Attempt attempt) {
+        return attempt.values.stream().filter(value -> !isInDoubt(value)).toList();
     }
 
     Attempt begin(String producer) {
@@ -147,20 +193,31 @@ final class TransactionChecker {
     }
 
     /**
-     * Checks that a copy of a topic has each transaction whole or not at all. A copy of the disks
-     * may complete a commit that the original has refused since.
+     * Checks that a copy of a topic has each transaction whole or not at all.
      *
      * @param isInScope selects the values that must appear together, such as those of one partition
      */
     void checkCopy(String copy, Set<String> visible, Predicate<String> isInScope) {
+        checkCopy(copy, visible, isInScope, false);
+    }
+
+    /** A copy of the disks may complete a commit that the original has refused since. */
+    void checkFork(String copy, Set<String> visible) {
+        checkCopy(copy, visible, value -> true, true);
+    }
+
+    private void checkCopy(
+            String copy, Set<String> visible, Predicate<String> isInScope, boolean isFork) {
         for (Attempt attempt : attempts) {
-            List<String> values = attempt.values.stream().filter(isInScope).toList();
+            List<String> values = boundValues(attempt).stream().filter(isInScope).toList();
             List<String> found = values.stream().filter(visible::contains).toList();
             if (!found.isEmpty()) {
                 Supplier<String> message = () -> "%s has %s of %s".formatted(copy, found, attempt);
                 expect(
                         Check.ABORTED_READ,
-                        attempt.mayBeCommitted() || attempt.outcome == Outcome.REFUSED,
+                        attempt.mayBeCommitted()
+                                || Exemption.COPIED_DISKS.appliesIf(
+                                        isFork && attempt.outcome == Outcome.REFUSED),
                         message);
                 expect(Check.TORN_TRANSACTION, found.equals(values), message);
             }
@@ -191,31 +248,54 @@ final class TransactionChecker {
         for (Reading reading : readings) {
             List<String> skipped =
                     byPartition.getOrDefault(reading.partition, Set.of()).stream()
-                            .filter(value -> !reading.has(value))
+                            .filter(value -> !reading.has(value) && !isInDoubt(value))
                             .toList();
             expect(
                     Check.LOST_COMMIT,
-                    skipped.isEmpty() || reading.delivery == Delivery.AT_MOST_ONCE,
+                    skipped.isEmpty() || maySkip(reading, skipped),
                     () -> "%s skipped %s".formatted(reading.name, skipped));
         }
     }
 
+    private boolean maySkip(Reading reading, List<String> skipped) {
+        if (reading.delivery != Delivery.AT_MOST_ONCE) {
+            return reading.delivery == Delivery.SAMPLE;
+        }
+        // The newest reading has the whole partition, in order.
+        Reading whole =
+                readings.stream()
+                        .filter(other -> other.partition.equals(reading.partition))
+                        .reduce(reading, (earlier, later) -> later);
+        int gaps = 0;
+        boolean isInGap = false;
+        for (String value : whole.values) {
+            gaps += skipped.contains(value) && !isInGap ? 1 : 0;
+            isInGap = skipped.contains(value);
+        }
+        return Exemption.UNANSWERED_REQUEST.appliesIf(gaps <= reading.unansweredRequests);
+    }
+
     private void checkWhole(Attempt attempt, Set<String> visible) {
-        List<String> found = attempt.values.stream().filter(visible::contains).toList();
+        List<String> values = boundValues(attempt);
+        List<String> found = values.stream().filter(visible::contains).toList();
         expect(
                 Check.LOST_COMMIT,
-                !found.isEmpty() || attempt.outcome != Outcome.COMMITTED,
+                !found.isEmpty() || values.isEmpty() || attempt.outcome != Outcome.COMMITTED,
                 () -> "nothing is left of " + attempt);
         expect(
                 Check.TORN_TRANSACTION,
-                found.isEmpty() || found.equals(attempt.values),
+                found.isEmpty() || found.equals(values),
                 () -> "only %s is left of %s".formatted(found, attempt));
     }
 
     private void checkInputs(Set<String> visible, Set<String> consumed) {
         Map<String, Attempt> results = new HashMap<>();
+        Set<String> inDoubt = new HashSet<>();
         for (Attempt attempt : attempts) {
-            if (attempt.input.isPresent() && attempt.values.stream().anyMatch(visible::contains)) {
+            if (boundValues(attempt).isEmpty() || hasLostChange(attempt.inputState, attempt)) {
+                attempt.input.ifPresent(inDoubt::add);
+            } else if (attempt.input.isPresent()
+                    && boundValues(attempt).stream().anyMatch(visible::contains)) {
                 Attempt earlier = results.put(attempt.input.get(), attempt);
                 expect(
                         Check.DUPLICATE,
@@ -230,7 +310,7 @@ final class TransactionChecker {
         for (String input : consumed) {
             expect(
                     Check.TORN_TRANSACTION,
-                    results.containsKey(input),
+                    results.containsKey(input) || inDoubt.contains(input),
                     () -> input + " was consumed without a result");
         }
     }
@@ -247,7 +327,7 @@ final class TransactionChecker {
     }
 
     private void expect(Check check, boolean isKept, Supplier<String> otherwise) {
-        if (!isKept && !mayLoseWrites) {
+        if (!isKept) {
             time.fail(check + ": " + otherwise.get());
         }
     }

@@ -5,6 +5,7 @@ import io.walrus.it.simulation.TransactionChecker.Attempt;
 import io.walrus.it.simulation.TransactionChecker.Outcome;
 import io.walrus.protocol.Command;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -19,6 +20,8 @@ final class TransactionClient {
 
     /** The requests of one producer. Each is resent a few times, and false means that it failed. */
     interface Protocol {
+        String id();
+
         /** Takes the transactional id, and finds out where its input continues. */
         Future<Boolean> init();
 
@@ -42,6 +45,9 @@ final class TransactionClient {
     private final Protocol protocol;
     private boolean isReady;
 
+    /** When the request was sent that gave the producer its epoch. */
+    private long epochMoment;
+
     TransactionClient(Clients clients, TransactionChecker checker, String name, Protocol protocol) {
         this.clients = clients;
         this.time = clients.time;
@@ -61,11 +67,18 @@ final class TransactionClient {
     }
 
     private Future<?> transact(Function<Attempt, Future<Void>> changes) {
+        epochMoment = isReady ? epochMoment : time.moment();
         Future<Boolean> started = isReady ? Future.succeededFuture(true) : protocol.init();
         isReady = false;
         return started.compose(
-                isStarted ->
-                        isStarted ? changes.apply(checker.begin(name)) : Future.succeededFuture());
+                isStarted -> isStarted ? changes.apply(begin()) : Future.succeededFuture());
+    }
+
+    private Attempt begin() {
+        Attempt attempt = checker.begin(name);
+        attempt.coordinator = Optional.of(TransactionScript.stateTopicOf(protocol.id()));
+        attempt.beginMoment = epochMoment;
+        return attempt;
     }
 
     private Future<Void> run(Attempt attempt) {
@@ -130,10 +143,13 @@ final class TransactionClient {
 
     private Future<Void> end(Attempt attempt, boolean commits) {
         attempt.outcome = commits ? Outcome.UNKNOWN : Outcome.ABORTED;
+        epochMoment = time.moment();
         return protocol.end(commits)
                 .onSuccess(
                         outcome -> {
                             attempt.outcome = commits ? outcome : Outcome.ABORTED;
+                            attempt.endMoment =
+                                    outcome == Outcome.UNKNOWN ? Long.MAX_VALUE : time.moment();
                             isReady =
                                     (outcome == Outcome.COMMITTED || outcome == Outcome.ABORTED)
                                             && protocol.mayContinue();

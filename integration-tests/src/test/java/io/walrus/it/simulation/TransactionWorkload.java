@@ -52,11 +52,7 @@ final class TransactionWorkload {
 
     /** Starts the clients, in a cluster that has the newest feature level. */
     TransactionWorkload(Clients clients, Optional<KafkaPorts> kafka) {
-        this(
-                clients,
-                kafka,
-                new TransactionChecker(clients.time, clients.cluster.setup.mayLoseWrites()),
-                0.3);
+        this(clients, kafka, new TransactionChecker(clients.cluster), 0.3);
     }
 
     /** Shares the results with the other writers that the checker knows. */
@@ -108,11 +104,10 @@ final class TransactionWorkload {
                                     new Command.Append(TASKS, Buffer.buffer(String.valueOf(task))));
             tasks.add(new CursorPosition(at.segment(), at.offset()));
         }
-        createGroup();
-    }
+        // The producers know the tasks by their places, so no power cut may take them.
+        clients.insist(new Command.Roll(TASKS));
 
-    private void createGroup() {
-        clients.insist(new GroupCommand.Set(TASKS, GROUP, 1, 0, 0, TASKS + "-dead"));
+        clients.createGroup(new GroupCommand.Set(TASKS, GROUP, 1, 0, 0, TASKS + "-dead"));
     }
 
     private void useKafka(KafkaPorts ports, int version) {
@@ -210,10 +205,7 @@ final class TransactionWorkload {
                     last.orElseThrow(
                             () -> new AssertionError(readers.partition + " accepts no append")));
         }
-        if (clients.cluster.setup.mayLoseWrites()) {
-            // A power cut may have taken the group's whole state.
-            createGroup();
-        }
+
         Set<String> consumed = new TreeSet<>(inputs(GROUP, TASK_COUNT));
         checker.awaitEnd("the group of " + TASKS, () -> drainTasks(consumed));
         // A new producer waits for the markers, which move the cursor.

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.it.history.Exemption;
 import io.walrus.it.simulation.TransactionChecker.Outcome;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.SegmentId;
@@ -138,7 +139,7 @@ final class TransactionsUnderLoss {
             boolean isCommitted =
                     transfer.outcome == Outcome.COMMITTED
                             || transfer.stored.keySet().stream().anyMatch(visible::contains);
-            if (isCommitted && !mayHaveLostDecision(transfer)) {
+            if (isCommitted && !Exemption.GIVEN_UP.appliesIf(mayHaveLostDecision(transfer))) {
                 assertThat(transfer.stored.entrySet())
                         .as("the records of a commit")
                         .allMatch(

@@ -3,6 +3,7 @@ package io.walrus.it.simulation;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.walrus.it.history.HistoryRecorder;
+import io.walrus.it.history.Operation.PlacedValue;
 import io.walrus.it.history.Operation.WorkStep;
 import io.walrus.metadata.GroupTopic;
 import io.walrus.protocol.Command;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The workers of one group. They finish entries, give them back, reject them, answer late, or drop
@@ -214,18 +216,16 @@ final class Workers {
 
     private void recordDeadLetters() {
         if (clients.idOf(deadLetters()).isPresent()) {
+            List<PlacedValue> letters =
+                    new TopicClients(clients, deadLetters()).readAll(clients.cluster.anyMachine());
             List<String> values =
-                    new TopicClients(clients, deadLetters())
-                            .readAll(clients.cluster.anyMachine()).stream()
-                                    .map(
-                                            letter ->
-                                                    letter.value()
-                                                            .substring(
-                                                                    letter.value().indexOf('\n')
-                                                                            + 1))
-                                    // A letter is empty if retention had removed its entry.
-                                    .filter(value -> !value.isEmpty())
-                                    .toList();
+                    Stream.concat(
+                                    letters.stream().map(PlacedValue::value),
+                                    clients.lost.valuesOf(deadLetters()))
+                            .map(letter -> letter.substring(letter.indexOf('\n') + 1))
+                            // A letter is empty if retention had removed its entry.
+                            .filter(value -> !value.isEmpty())
+                            .toList();
             history.work(0, 0, topic, GROUP).was(WorkStep.DEAD, values);
         }
     }

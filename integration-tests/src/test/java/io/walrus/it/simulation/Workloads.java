@@ -57,7 +57,8 @@ final class Workloads {
         }
         jobs =
                 features.ifDrawn(
-                        Feature.DELAYS, () -> new Jobs(clients, "reminders", Setup.REPLICAS));
+                        Feature.DELAYS,
+                        () -> new Jobs(clients, "reminders", Setup.REPLICAS, false));
         // A backup cannot copy the holes that only the simulation makes.
         sparse =
                 features.has(Feature.BACKUPS)
