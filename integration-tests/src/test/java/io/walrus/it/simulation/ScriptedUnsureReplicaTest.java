@@ -86,6 +86,56 @@ final class ScriptedUnsureReplicaTest {
                 });
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void recoveryWaitsForTheIntactNodeAfterABitFlipsInTheLastBatch(boolean isLeaderDamaged) {
+        run(
+                FsyncPolicy.each(),
+                () -> {
+                    third.kill();
+                    script.append(ENTRIES);
+                    Machine intact = isLeaderDamaged ? follower : leader;
+                    Machine damaged = isLeaderDamaged ? leader : follower;
+                    intact.kill();
+                    damaged.kill();
+                    flipEverywhere(damaged, "third");
+                    damaged.start();
+                    third.start();
+
+                    assertWaitsFor(intact, damaged);
+                    intact.start();
+
+                    awaitSeal();
+                    assertThat(script.read(third)).isEqualTo(ENTRIES);
+                    assertNoLossIsReported();
+                });
+    }
+
+    @Test
+    void cursorDoesNotGoBackAfterABitFlipsInItsLastPosition() {
+        run(
+                FsyncPolicy.each(),
+                () -> {
+                    script.append(ENTRIES);
+                    third.kill();
+                    assertThat(get()).isEqualTo("first");
+                    assertThat(get()).isEqualTo("second");
+                    leader.kill();
+                    follower.kill();
+                    String zeros = "\0".repeat(7);
+                    char number = (char) segment.number();
+                    flipEverywhere(follower, zeros + number + zeros + "\2" + zeros + number);
+                    follower.start();
+                    third.start();
+                    assertWaitsFor(leader, follower);
+
+                    leader.start();
+
+                    awaitSeal();
+                    assertThat(get()).isEqualTo("third");
+                });
+    }
+
     @Test
     void followerWithDamageThatAnotherCanFillNeedsNoLeader() {
         run(
