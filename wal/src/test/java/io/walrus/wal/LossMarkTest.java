@@ -127,6 +127,25 @@ class LossMarkTest {
     }
 
     @Test
+    void failedSyncOfTheRecordDoesNotMakeAReplayedJournalLookMissing() {
+        boolean hasOpened = false;
+        for (int calls = 0; !hasOpened; calls++) {
+            SteppedLog log = synced();
+            SimulatedDisk disk = log.disk.crash(calls);
+            disk.failOnce(DiskCall.FORCE, FORMAT::equals, 0);
+            LogOnDisk.refused(() -> log.openOn(disk));
+            disk.cutPowerAfter(calls);
+            try {
+                log.openOn(disk);
+                hasOpened = true;
+            } catch (WalException interrupted) {
+                assertThat(disk.isOff()).isTrue();
+            }
+            assertThat(log.openOn(disk.crashKeeping(false)).loss()).as("call %s", calls).isEmpty();
+        }
+    }
+
+    @Test
     void markIsSetAndClearedOnAFullDisk() {
         SteppedLog log = unsynced();
         log.wal.sync();
@@ -207,6 +226,18 @@ class LossMarkTest {
         assertThat(reopened.wal.recovery().damages()).isEmpty();
         assertThat(reopened.wal.append(SteppedLog.TOPIC, new byte[1])).isEqualTo(1);
         assertThat(log.openOn(killed).wal.recovery().damages()).isNotEmpty();
+    }
+
+    @Test
+    void powerCutMayEndAFileWithinItsHeaderAndKeepTheNextOne() {
+        SteppedLog log = unsynced().append("x".repeat(60_000));
+        SimulatedDisk cut = log.disk.crashKeeping(true);
+        cut.truncate(LogLayout.streamIn(LogOnDisk.DIR, 1).resolve(LogLayout.streamFile(1)), 30);
+
+        SteppedLog reopened = log.openOn(cut);
+
+        assertThat(reopened.wal.recovery().damages()).isEmpty();
+        assertThat(reopened.wal.append(SteppedLog.TOPIC, new byte[1])).isZero();
     }
 
     @Test

@@ -218,7 +218,8 @@ public final class LossMark implements Finding.Judge {
 
     /** Records that the journal is no longer needed, before its files are deleted. */
     public synchronized void journalReplayed() throws IOException {
-        if (expectsJournal()) {
+        // After a failed sync, an earlier opening may have left this only in the page cache.
+        if (expectsJournal() || record.run() == Run.SYNCED) {
             store(record.with(Run.SYNCED, record.pageCacheId()));
         }
     }
@@ -256,8 +257,8 @@ public final class LossMark implements Finding.Judge {
     }
 
     /**
-     * A copy-on-write file system needs space even for this. If nobody relies on the mark, that
-     * must not keep the log from being opened and emptied.
+     * A copy-on-write file system needs space even for this. If no observer relies on the mark,
+     * that must not keep the log from being opened and emptied.
      *
      * @return whether the record is durable
      */

@@ -166,9 +166,10 @@ final class StreamRecovery {
                     rebuilt.firstOffset(),
                     "the file header was damaged and has been rebuilt from the first frame");
         }
+        boolean endsInHeader = mayHaveLostPower && size < FileHeader.BYTES;
         boolean unwritten =
                 rebuilt == null
-                        && isZero(file, 0, SECTOR_BYTES)
+                        && (endsInHeader || isZero(file, 0, SECTOR_BYTES))
                         && !new HeaderlessFile(file, record.id()).tellsOfDurable();
         return new RecoveredFile(
                 streamFile, rebuilt, FileHeader.Mark.NONE, size, true, false, unwritten);

@@ -959,7 +959,7 @@ public final class Simulation {
             complete("marked: " + loss);
             lastLossId = id;
         } else if (unclearedLoss.isPresent()) {
-            assertThat(loss).as("a mark that nobody has cleared").isEqualTo(unclearedLoss);
+            assertThat(loss).as("a mark that was not cleared").isEqualTo(unclearedLoss);
         }
         unclearedLoss = loss;
         return isNew;
