@@ -72,7 +72,9 @@ public class LocalDisk implements RaftDisk {
         return Files.deleteIfExists(file);
     }
 
-    /** Not a channel, because an interrupt of any reading thread would close that for everybody. */
+    /**
+     * Not a channel, because an interrupt of any reading thread would close that for all threads.
+     */
     private static final class LocalFile implements OpenFile {
         private final Path path;
         private final Mode mode;

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records how much of the Raft log is durable, in a file outside the log. A log that was shortened,
- * or has lost its newest file, looks complete by itself.
+ * or has lost its newest file, would otherwise look complete.
  *
  * <pre>
  * walrus-log-end-1 NUMBER POSITION LENGTH CRC
