@@ -122,6 +122,7 @@ public final class NodeLogging {
         appender.setContext(context);
         appender.setEncoder(encoder);
         appender.addFilter(new MutedMessages());
+        appender.addFilter(new RepeatedMessages(RAFT_LIBRARY));
         appender.start();
         root.addAppender(appender);
     }

@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.spi.FilterReply;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -35,6 +36,26 @@ class NodeLoggingTest {
         NodeLogging.warnOnStandardError(context);
         assertThat(context.getLogger(teller).isWarnEnabled()).isFalse();
         assertThat(context.getLogger(teller).isErrorEnabled()).isTrue();
+    }
+
+    @Test
+    void raftLibraryRepeatsAMessageOnlyOnceAMinute() {
+        NodeLogging.warnOnStandardError(context);
+        String raft = "com.alipay.sofa.jraft.core.NodeImpl";
+
+        assertThat(isLogged(raft, "cannot reach 1", 0)).isTrue();
+        assertThat(isLogged(raft, "cannot reach 1", 59_999)).isFalse();
+        assertThat(isLogged(raft, "cannot reach 2", 59_999)).isTrue();
+        assertThat(isLogged("io.walrus.node", "cannot reach 1", 59_999)).isTrue();
+        assertThat(isLogged(raft, "cannot reach 1", 60_000)).isTrue();
+    }
+
+    private boolean isLogged(String logger, String message, long millis) {
+        var event =
+                new LoggingEvent("", context.getLogger(logger), Level.ERROR, message, null, null);
+        event.setTimeStamp(millis);
+        Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+        return root.iteratorForAppenders().next().getFilterChainDecision(event) != FilterReply.DENY;
     }
 
     @Test
