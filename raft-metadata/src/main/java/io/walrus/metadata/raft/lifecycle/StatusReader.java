@@ -47,6 +47,12 @@ public final class StatusReader {
         return member == null ? new TreeMap<>() : member.logReports.waits();
     }
 
+    /** See {@link LogReports#isClusterWaiting}. Takes a {@code RaftMetadata}. */
+    public static boolean isClusterWaiting(MetadataService metadata) {
+        ClusterMember member = RaftGossip.memberOf(metadata);
+        return member != null && member.logReports.isClusterWaiting();
+    }
+
     private static SortedMap<Integer, Integer> featureLevels(
             ClusterMember member, ClusterMetadata view) {
         TreeMap<Integer, Integer> levels = new TreeMap<>();

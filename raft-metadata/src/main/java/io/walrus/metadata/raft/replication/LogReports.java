@@ -59,6 +59,7 @@ public final class LogReports {
     private long leaderlessTicks;
     private long loggedTicks;
     private volatile SortedMap<Integer, String> waits = new TreeMap<>();
+    private volatile boolean isClusterWaiting;
 
     public LogReports(
             int nodeId,
@@ -90,6 +91,14 @@ public final class LogReports {
         return waits;
     }
 
+    /**
+     * Returns whether there are {@link #waits}, and the voters that do not answer this member are
+     * too few to have a leader of their own. Any thread.
+     */
+    public boolean isClusterWaiting() {
+        return isClusterWaiting && !waits.isEmpty();
+    }
+
     /** Call this once per heartbeat period. */
     public void tick() {
         leaderlessTicks = raftNode.leaderName().isPresent() ? 0 : leaderlessTicks + 1;
@@ -103,7 +112,7 @@ public final class LogReports {
             raftNode.log().ifPresent(own -> others(own).forEach(this::ask));
         }
         if (isWaiting) {
-            raftNode.log().ifPresent(own -> publish(waitsGiven(own)));
+            raftNode.log().ifPresent(this::noteWaits);
         } else if (!waits.isEmpty()) {
             publish(new TreeMap<>());
         }
@@ -153,6 +162,8 @@ public final class LogReports {
             if (failure instanceof PortException said
                     && said.kind() == PortException.Kind.TOO_OLD) {
                 earlierReleases.add(member);
+            } else {
+                earlierReleases.remove(member);
             }
             return;
         }
@@ -193,12 +204,21 @@ public final class LogReports {
         call.reply(PortNames.LOG_REPORT, codec.encode("log", report));
     }
 
-    private SortedMap<Integer, String> waitsGiven(Log own) {
+    private void noteWaits(Log own) {
+        long silent =
+                own.voters().stream()
+                        .filter(voter -> !voter.equals(raftNode.name()))
+                        .filter(
+                                voter ->
+                                        !latest.containsKey(voter)
+                                                && !earlierReleases.contains(voter))
+                        .count();
+        isClusterWaiting = 2 * silent <= own.voters().size() && !own.voters().isEmpty();
         var found = new TreeMap<Integer, String>();
         found.put(nodeId, describe(List.copyOf(raftNode.needed(own))));
         latest.values().forEach(report -> found.put(report.nodeId(), describe(report.needed())));
         found.values().removeIf(String::isEmpty);
-        return found;
+        publish(found);
     }
 
     private String describe(List<String> raftNames) {
