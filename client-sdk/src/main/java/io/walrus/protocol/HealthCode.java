@@ -31,6 +31,10 @@ public enum HealthCode {
             Severity.OUTAGE,
             "The cluster has no agreed metadata leader",
             "Start the missing voters, and check the network between the Raft ports"),
+    VOTER_UNSURE(
+            Severity.OUTAGE,
+            "Node {node} may have lost the end of its Raft log, so it cannot help to elect a metadata leader",
+            "Start the nodes that it waits for; if they cannot return, stop all nodes and run 'walrus node recover', which gives up what only they have"),
     NO_WRITABLE_NODE(
             Severity.OUTAGE, "No node can write", "Fix the disks of the nodes that are listed"),
     NO_TOPIC_LEADER(

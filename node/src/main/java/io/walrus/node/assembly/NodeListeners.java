@@ -76,6 +76,16 @@ public final class NodeListeners {
         return listening;
     }
 
+    /** Has a temporary server listen on each client port; see {@link NodePort#borrow}. */
+    Future<Void> borrowClientPorts(Function<ListeningPort, Future<Void>> listen) {
+        return Future.join(
+                        ports.stream()
+                                .filter(port -> !port.options().isKafka())
+                                .map(port -> port.borrow(vertx).compose(listen))
+                                .toList())
+                .mapEmpty();
+    }
+
     /** Ends the reservations that a failed start has left. */
     Future<Void> release() {
         return Future.join(ports.stream().map(port -> port.release(vertx)).toList()).mapEmpty();

@@ -89,9 +89,7 @@ final class NodePort {
      * @param deploy deploys one verticle that listens on the port
      */
     Future<Void> listen(Vertx vertx, Function<ListeningPort, Future<String>> deploy) {
-        var port =
-                new ListeningPort(
-                        listener.name(), listener.logins(), options.host(), number, tls::forServer);
+        ListeningPort port = listeningPort();
         tls.whenChanged(
                 changed ->
                         port.secure(changed)
@@ -106,6 +104,18 @@ final class NodePort {
                                 failure instanceof IOException refused
                                         ? unavailable(options, refused)
                                         : failure));
+    }
+
+    /**
+     * Ends the reservation, and returns the port for a server that closes before {@link #listen}.
+     */
+    Future<ListeningPort> borrow(Vertx vertx) {
+        return release(vertx).map(released -> listeningPort());
+    }
+
+    private ListeningPort listeningPort() {
+        return new ListeningPort(
+                listener.name(), listener.logins(), options.host(), number, tls::forServer);
     }
 
     static void keepsCertificate(String port, Throwable failure) {

@@ -14,6 +14,7 @@ import io.walrus.metadata.raft.RaftMetadataOptions;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.metadata.raft.classpath.HostLibraries;
 import io.walrus.metadata.raft.lifecycle.RaftGossip;
+import io.walrus.metadata.raft.lifecycle.StatusReader;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.adapter.membership.AddressPublisher;
 import io.walrus.node.adapter.membership.RaftMembershipChanges;
@@ -26,6 +27,7 @@ import io.walrus.node.adapter.tcp.ProtocolVerticle;
 import io.walrus.node.assembly.data.DataPlaneWiring;
 import io.walrus.node.observe.WalrusVersion;
 import io.walrus.node.observe.health.DiskForecast;
+import io.walrus.node.observe.health.HealthReason;
 import io.walrus.node.observe.health.ObservedParts;
 import io.walrus.node.observe.report.NodeReports;
 import io.walrus.node.observe.status.ConnectionCounts;
@@ -143,6 +145,7 @@ public final class NodeWiring {
     private final PortTls tls;
     private final KafkaPort kafka;
     private final NodeListeners listeners;
+    private final BlockedStart blockedStart;
 
     /**
      * @param onUndeploy must stop the node; called when Vert.x undeploys it or closes
@@ -178,11 +181,17 @@ public final class NodeWiring {
                 new AccessControl(
                         security::rules,
                         () -> metadata == null ? AccessPolicy.NONE : metadata.view().access(),
-                        new AccessControl.Freshness(() -> hasCaughtUp, this::leaselessNanos),
+                        new AccessControl.Freshness(
+                                () -> hasCaughtUp, this::leaselessNanos, this::obstacle),
                         () -> PeerChecks.current(options, metadata),
                         security::loginChecks);
         this.tls = security.tls();
         this.listeners = new NodeListeners(vertx, options, security);
+        this.blockedStart =
+                new BlockedStart(
+                        vertx,
+                        listeners,
+                        () -> obstacle().filter(cause -> StatusReader.isClusterWaiting(metadata)));
         this.kafka = new KafkaPort(vertx, options, listeners);
         this.console = new NodeConsole(options, this, clockNanos);
     }
@@ -213,7 +222,10 @@ public final class NodeWiring {
                 .compose(adopted -> listeners.reserve())
                 .compose(held -> watchDisk())
                 .compose(watched -> console.open(this::deployConsole, tls.forServer()))
-                .compose(opened -> startMetadata().recover(this::rejoinIfOutdated))
+                .compose(
+                        opened ->
+                                blockedStart.explainDuring(
+                                        startMetadata().recover(this::rejoinIfOutdated)))
                 .andThen(this::trustPolicy)
                 .compose(started -> folders.stamp(metadata))
                 .compose(stamped -> PeerChecks.check(options, metadata))
@@ -400,6 +412,11 @@ public final class NodeWiring {
     /** A node that has joined has applied its own registration, and so every earlier change. */
     private void trustPolicy(AsyncResult<Void> joined) {
         hasCaughtUp = joined.succeeded();
+    }
+
+    /** Returns what keeps the metadata from having a leader, if this node knows. */
+    private Optional<String> obstacle() {
+        return console.status().unsureVoters().stream().findFirst().map(HealthReason::clause);
     }
 
     private long leaselessNanos() {
@@ -654,6 +671,7 @@ public final class NodeWiring {
                 .eventually(this::stopMaintenance)
                 .eventually(() -> parts.stop(NodeParts.Stage.CONSOLE))
                 .eventually(() -> parts.stop(NodeParts.Stage.LISTENERS))
+                .eventually(blockedStart::close)
                 .eventually(listeners::release)
                 .eventually(kafka::close)
                 .eventually(() -> parts.stop(NodeParts.Stage.ROUTING))

@@ -7,10 +7,12 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.raft.RaftMetadata;
 import io.walrus.metadata.raft.RaftStatus;
+import io.walrus.metadata.raft.lifecycle.StatusReader;
 import io.walrus.node.NodeOptions;
 import io.walrus.node.observe.WalrusVersion;
 import io.walrus.node.observe.health.DiskForecast;
 import io.walrus.node.observe.health.DiskOutlook;
+import io.walrus.node.observe.health.HealthReason;
 import io.walrus.node.observe.health.NodeCondition;
 import io.walrus.node.observe.health.ObservedParts;
 import io.walrus.node.observe.health.Verdict;
@@ -40,6 +42,7 @@ import io.walrus.node.task.NodeMemory;
 import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SickNodes;
 import io.walrus.node.task.Stalls;
+import io.walrus.protocol.HealthCode;
 import io.walrus.report.GroupReport;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.RebalanceReport;
@@ -130,6 +133,19 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     }
 
     @Override
+    public List<HealthReason> unsureVoters() {
+        return metadata().map(StatusReader::unsureVoters).stream()
+                .flatMap(waits -> waits.entrySet().stream())
+                .map(
+                        wait ->
+                                HealthReason.of(
+                                        HealthCode.VOTER_UNSURE,
+                                        wait.getKey(),
+                                        "it waits for " + wait.getValue()))
+                .toList();
+    }
+
+    @Override
     public SortedSet<Integer> liveNodes() {
         return metadata().map(RaftMetadata::liveNodes).orElseGet(TreeSet::new);
     }
@@ -189,7 +205,8 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     public CompletionStage<Verdict> verdict() {
         return health.filter(check -> isServing())
                 .map(HealthCheck::verdict)
-                .orElseGet(() -> CompletableFuture.completedStage(Verdict.notServing(id())));
+                .orElseGet(() -> CompletableFuture.completedStage(Verdict.notServing(id())))
+                .thenApply(verdict -> verdict.with(unsureVoters()));
     }
 
     @Override

@@ -6,8 +6,8 @@
  * {@code io.walrus.node} calls it. A new part is created and connected here, and does its work in a
  * package of its own.
  *
- * <p>The client port opens last. A port or directory that is in use is reported before anything has
- * changed.
+ * <p>The client port opens last, except to explain a {@code BlockedStart}. A port or directory that
+ * is in use is reported before anything has changed.
  *
  * <ul>
  *   <li>Event loops, one per two processors: client connections, routing, small reads and writes,

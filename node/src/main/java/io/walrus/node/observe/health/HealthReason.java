@@ -40,6 +40,13 @@ public record HealthReason(HealthCode code, int node, long count, String topic, 
         return filled(code.problem()) + example + ". " + filled(code.advice()) + ".";
     }
 
+    /** The message in a form that can follow a colon, without the last full stop. */
+    public String clause() {
+        String message = message();
+        return Character.toLowerCase(message.charAt(0))
+                + message.substring(1, message.length() - 1);
+    }
+
     private String filled(String template) {
         return COUNTED.matcher(template.replace("{node}", Integer.toString(node)))
                 .replaceAll(count + (count == 1 ? " $1" : " $1s"));

@@ -46,6 +46,9 @@ public record Verdict(
     private static final Set<HealthCode> CONFIDENTIAL =
             Set.of(HealthCode.LIMIT_REACHED, HealthCode.OBJECT_STORE_UNUSABLE);
 
+    private static final Comparator<HealthReason> MOST_SERIOUS_FIRST =
+            Comparator.comparing(HealthReason::code).thenComparingInt(HealthReason::node);
+
     /** The verdict of a node that is starting or stopping. */
     public static Verdict notServing(int node) {
         return new Verdict(
@@ -97,7 +100,7 @@ public record Verdict(
             // It names the node that received the requests, which is not the one at fault.
             reasons.removeIf(reason -> reason.code() == HealthCode.REQUESTS_FAILING);
         }
-        reasons.sort(Comparator.comparing(HealthReason::code).thenComparingInt(HealthReason::node));
+        reasons.sort(MOST_SERIOUS_FIRST);
         return new Verdict(
                 own.id(),
                 List.copyOf(reasons),
@@ -158,6 +161,13 @@ public record Verdict(
                                                 : one)
                         .toList();
         return new Verdict(node, general, partlyChecked, upgrade, List.of());
+    }
+
+    /** Adds reasons that a node knows even while it cannot ask the others. */
+    public Verdict with(List<HealthReason> more) {
+        List<HealthReason> all =
+                Stream.concat(reasons.stream(), more.stream()).sorted(MOST_SERIOUS_FIRST).toList();
+        return new Verdict(node, all, partlyChecked, upgrade, notes);
     }
 
     public HealthStatus status() {

@@ -28,6 +28,7 @@ public record NodeHealth(boolean ready, List<String> problems, String sentence) 
                     "the log has failed because a sync did not succeed, so writes are no longer"
                             + " acknowledged; check the disk and restart the node");
         }
+        node.unsureVoters().forEach(reason -> problems.add(reason.clause()));
         if (!node.isServing()) {
             problems.add("the node is starting or stopping and is not serving requests");
         } else if (node.raft().leader() == 0) {

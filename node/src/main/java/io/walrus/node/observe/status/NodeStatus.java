@@ -6,6 +6,7 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.raft.RaftStatus;
 import io.walrus.node.observe.health.DiskOutlook;
+import io.walrus.node.observe.health.HealthReason;
 import io.walrus.node.observe.health.NodeCondition;
 import io.walrus.node.observe.health.Verdict;
 import io.walrus.node.operation.transaction.TransactionReport;
@@ -53,6 +54,13 @@ public interface NodeStatus {
     ClusterMetadata view();
 
     RaftStatus raft();
+
+    /**
+     * The voters that keep the metadata from having a leader, because they may have lost entries.
+     */
+    default List<HealthReason> unsureVoters() {
+        return List.of();
+    }
 
     /** The nodes that the metadata leader counts as alive. */
     SortedSet<Integer> liveNodes();

@@ -20,9 +20,13 @@ public final class AccessControl {
      * @param isLoaded false until the node has caught up, since the stored policy may be outdated
      * @param leaselessNanos the time since the node's lease expired, which is negative while it
      *     lasts
+     * @param obstacle returns what keeps the metadata from having a leader, if the node knows
      */
-    public record Freshness(BooleanSupplier isLoaded, LongSupplier leaselessNanos) {
-        public static final Freshness CURRENT = new Freshness(() -> true, () -> 0);
+    public record Freshness(
+            BooleanSupplier isLoaded,
+            LongSupplier leaselessNanos,
+            Supplier<Optional<String>> obstacle) {
+        public static final Freshness CURRENT = new Freshness(() -> true, () -> 0, Optional::empty);
     }
 
     private final Supplier<Tokens> tokens;
@@ -66,6 +70,17 @@ public final class AccessControl {
 
     /** Returns why the policy cannot be relied on now. */
     Optional<String> outage() {
+        return staleness()
+                .map(
+                        why ->
+                                freshness
+                                        .obstacle()
+                                        .get()
+                                        .map(cause -> why + "; " + cause)
+                                        .orElse(why));
+    }
+
+    private Optional<String> staleness() {
         if (!freshness.isLoaded().getAsBoolean()) {
             return Optional.of(
                     "this node is starting, and has not loaded the cluster's users and ACLs yet; try again, or see /health/ready for what it is waiting for");

@@ -40,7 +40,8 @@ final class AccessGateTest {
             new AccessControl(
                     () -> tokens,
                     () -> policy,
-                    new AccessControl.Freshness(() -> isLoaded, () -> leaselessNanos),
+                    new AccessControl.Freshness(
+                            () -> isLoaded, () -> leaselessNanos, Optional::empty),
                     () -> PeerSecurity.PROTECTED,
                     () -> LoginChecks.INLINE);
     private final RequestLogins logins = new RequestLogins(control, LoginMethod.DEFAULTS);

@@ -61,6 +61,9 @@ public final class LogReports {
     private volatile SortedMap<Integer, String> waits = new TreeMap<>();
     private volatile boolean isClusterWaiting;
 
+    /** The voters that this member has needed for a while, and that do not answer. */
+    private volatile List<String> missing = List.of();
+
     public LogReports(
             int nodeId,
             RaftNode raftNode,
@@ -114,6 +117,7 @@ public final class LogReports {
         if (isWaiting) {
             raftNode.log().ifPresent(this::noteWaits);
         } else if (!waits.isEmpty()) {
+            missing = List.of();
             publish(new TreeMap<>());
         }
         ticks++;
@@ -200,7 +204,7 @@ public final class LogReports {
                         end.term(),
                         end.index(),
                         List.copyOf(own.get().voters()),
-                        List.copyOf(raftNode.needed(own.get())));
+                        missing);
         call.reply(PortNames.LOG_REPORT, codec.encode("log", report));
     }
 
@@ -214,8 +218,10 @@ public final class LogReports {
                                                 && !earlierReleases.contains(voter))
                         .count();
         isClusterWaiting = 2 * silent <= own.voters().size() && !own.voters().isEmpty();
+        missing =
+                raftNode.needed(own).stream().filter(voter -> !latest.containsKey(voter)).toList();
         var found = new TreeMap<Integer, String>();
-        found.put(nodeId, describe(List.copyOf(raftNode.needed(own))));
+        found.put(nodeId, describe(missing));
         latest.values().forEach(report -> found.put(report.nodeId(), describe(report.needed())));
         found.values().removeIf(String::isEmpty);
         publish(found);
