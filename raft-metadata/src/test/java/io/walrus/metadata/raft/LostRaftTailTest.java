@@ -177,6 +177,22 @@ final class LostRaftTailTest {
         assertThat(takesOver(2)).as("a transfer of the leadership").isFalse();
     }
 
+    /** Both stopped just after the promotion. The registration is only in the unapplied log. */
+    @Test
+    void newStoreVotesOnceItsLogHasItsRegistration() {
+        start(2);
+        createTopic(TOPIC);
+        List.of(2, 1).forEach(members::stop);
+        try (MemberDirectory two = MemberDirectory.open(directoryOf(2))) {
+            two.save(two.identity().orElseThrow().at(StoreIdentity.Stage.JOINING));
+        }
+
+        launch(2);
+        launch(1);
+
+        awaitTopicEverywhere();
+    }
+
     @Test
     void intactMemberKeepsItsStoreAfterALossThatNobodyCouldNotice() throws IOException {
         start(3);

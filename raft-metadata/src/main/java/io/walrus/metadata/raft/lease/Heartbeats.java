@@ -62,7 +62,7 @@ public final class Heartbeats {
 
     /** Once a heartbeat period. */
     public void send() {
-        if (unanswered >= UNANSWERED_MAX) {
+        if (unanswered >= UNANSWERED_MAX || awaitsRegistration()) {
             return;
         }
         PortMessages.Heartbeat heartbeat =
@@ -102,6 +102,19 @@ public final class Heartbeats {
                             }
                         },
                         executor);
+    }
+
+    /**
+     * A new store does not vote before it has its registration, so it must not become a voter
+     * sooner. A leader of any release promotes a learner only after a heartbeat.
+     */
+    private boolean awaitsRegistration() {
+        return identity.stage() == StoreIdentity.Stage.JOINING
+                && published
+                        .view()
+                        .node(identity.nodeId())
+                        .filter(node -> node.storeId().equals(identity.storeId()))
+                        .isEmpty();
     }
 
     private void answered(long sentNanos, PortMessages.HeartbeatReply reply) {
