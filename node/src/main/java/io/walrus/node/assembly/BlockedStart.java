@@ -45,7 +45,7 @@ final class BlockedStart {
         return start.eventually(this::close);
     }
 
-    /** Frees the ports for good. It may be called again. */
+    /** Frees the ports permanently. It may be called again. */
     synchronized Future<Void> close() {
         isOver = true;
         setOpen(false);
