@@ -256,8 +256,10 @@ final class Contents {
                             : between(chance, Math.min(storedBytes, liveBytes));
             storedBytes = size;
             ownStored();
-            zeroFrom(stored, size);
             int gone = sectorOf(size + SECTOR_BYTES - 1L);
+            // The rest of the last sector shows again if the stored length grows.
+            boolean keepsSector = !sectorsTear && size < liveBytes;
+            zeroFrom(stored, keepsSector ? Math.min(liveBytes, gone * SECTOR_BYTES) : size);
             allocatedSectors.clear(gone, Math.max(gone, allocatedSectors.length()));
         }
     }
