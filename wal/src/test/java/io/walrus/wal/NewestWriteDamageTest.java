@@ -18,6 +18,7 @@ import io.walrus.wal.format.TailHeader;
 import io.walrus.wal.health.LossMark.Cause;
 import io.walrus.wal.sim.LogPaths;
 import io.walrus.wal.sim.SimulatedDisk;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -218,6 +219,23 @@ class NewestWriteDamageTest {
                 stopped.after(NEWEST, LogLayout.STREAMS),
                 SharedRecord.BYTES + FRAME_BYTES,
                 NewestWriteDamageTest::requireMark);
+    }
+
+    @Test
+    void emptyDirectoryDoesNotHideTheLossOfATopicsLastSharedFrame() throws IOException {
+        SteppedLog log = new SteppedLog(FsyncPolicy.none());
+        log.wal.shareFilesAbove(0);
+        log.append("first").append(NEWEST).wal.append("other", new byte[1]);
+        // An append that was refused a file of the topic's own leaves this.
+        log.disk.createDirectory(LogLayout.streamIn(DIR, 1));
+        Stopped stopped = Stopped.byKill(log);
+
+        SteppedLog opened =
+                stopped.openWith(stopped.after(NEWEST, LogLayout.STREAMS).plus(-1)::flip);
+
+        assertThat(opened.wal.recovery().damages())
+                .extracting(RecoveryReport.Damage::topic)
+                .contains(TOPIC);
     }
 
     /** The entry that fills the first file makes the later ones go to a tail file. */

@@ -7,6 +7,7 @@ import io.walrus.wal.catalog.Catalog;
 import io.walrus.wal.catalog.CursorStore;
 import io.walrus.wal.catalog.StreamRecord;
 import io.walrus.wal.disk.Disk;
+import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.file.FileFactory;
 import io.walrus.wal.file.SealedFiles;
 import io.walrus.wal.file.SharedFiles;
@@ -174,7 +175,9 @@ public final class LogRecovery {
     /** Finds what is left of one topic, and removes what is not. */
     public RecoveredStream recover(StreamRecord record, FileFactory files) throws IOException {
         boolean hasDirectory = directories.contains(LogLayout.streamDirectory(record.id()));
-        SharedRecovery.Frames frames = shared.framesOf(record, hasDirectory);
+        // A directory without a file does not say where damaged shared frames have ended.
+        boolean hasOwnFiles = hasDirectory && (!shared.hasDamage() || hasBegunFile(record));
+        SharedRecovery.Frames frames = shared.framesOf(record, hasOwnFiles);
         long ownStart =
                 frames == null
                         ? record.startOffset()
@@ -198,6 +201,20 @@ public final class LogRecovery {
             found = new RecoveredStream(List.of(), 0, ownStart, 0, null, null, false, null);
         }
         return frames == null ? found : found.after(frames);
+    }
+
+    private boolean hasBegunFile(StreamRecord record) throws IOException {
+        Path dir = LogLayout.streamIn(options.directory(), record.id());
+        for (String name : disk.list(dir)) {
+            if (name.endsWith(".log")) {
+                try (DiskFile file = disk.openReadOnly(dir.resolve(name))) {
+                    if (RecoveredFile.headerIn(file) != null) {
+                        return true;
+                    }
+                }
+            }
+        }
+        return false;
     }
 
     private StreamRecovery filesOf(StreamRecord record, FileFactory files) {
