@@ -243,7 +243,7 @@ enum MetricName {
             "Time taken to open the log at startup",
             node -> node.recovery().took().toNanos() / 1e9),
     RECOVERY_CUT_BYTES(
-            "Bytes of torn writes that were truncated when the log was opened",
+            "Bytes of torn or damaged writes that were truncated when the log was opened",
             node -> node.recovery().cuts().stream().mapToLong(cut -> cut.bytes()).sum()),
     RECOVERY_DAMAGED(
             "Damaged regions that were found when the log was opened",
