@@ -144,7 +144,9 @@ public final class ScrubStore {
                     public boolean visit(long offset, long appendedMillis, ByteBuffer stored) {
                         sum += offset < end ? EntryHashes.of(offset, stored) : 0;
                         bytes += Math.max(ENTRY_BYTES_MIN, stored.remaining());
-                        return offset + 1 < end && bytes < HASHED_BYTES_MAX;
+                        // A block in which a visit stops stays in the cache, so the last one is
+                        // passed.
+                        return offset < end && bytes < HASHED_BYTES_MAX;
                     }
                 };
         long next = Math.min(end, visit(segment, from, hashes));
