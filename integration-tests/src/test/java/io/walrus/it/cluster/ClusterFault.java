@@ -126,6 +126,16 @@ enum ClusterFault {
             }
         }
     },
+    /** A fourth member would leave the two that acknowledge without a majority. */
+    DAMAGED_TAIL {
+        @Override
+        void hurt(FaultyCluster cluster, Random random) throws IOException {
+            if (cluster.ids().size() < MEMBERS_MAX) {
+                DamagedTail.Target[] targets = DamagedTail.Target.values();
+                new DamagedTail(cluster, random, targets[random.nextInt(targets.length)]).run();
+            }
+        }
+    },
     SLOW {
         @Override
         void hurt(FaultyCluster cluster, Random random) {

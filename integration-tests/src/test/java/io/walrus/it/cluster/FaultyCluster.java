@@ -354,6 +354,11 @@ public final class FaultyCluster implements AutoCloseable, TcpProxy.Faults {
         member(id).process.awaitReady();
     }
 
+    /** Like {@link #awaitReady}, but returns false if the node ends instead. */
+    boolean comesUp(int id) {
+        return member(id).process.comesUp();
+    }
+
     /** SIGKILL. */
     public void kill(int id) {
         member(id).process.kill();

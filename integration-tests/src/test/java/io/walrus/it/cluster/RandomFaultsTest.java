@@ -32,8 +32,9 @@ import org.junit.jupiter.api.Test;
  * reply, and is held to it that nothing is there twice.
  *
  * <p>{@code -Dwalrus.mix.minutes=60} for longer, {@code -Dwalrus.mix.seed=N} for the same order
- * again, {@code -Dwalrus.mix.faults=KILL,PAUSE} for some of the faults. A run that fails keeps its
- * directories, logs, thread dumps and history.
+ * again, {@code -Dwalrus.mix.faults=KILL,PAUSE} for some of the faults, and {@code
+ * -Dwalrus.mix.files=VOTE} for some of the files that the second test damages. A run that fails
+ * keeps its directories, logs, thread dumps and history.
  */
 @Tag("faults")
 class RandomFaultsTest {
@@ -52,15 +53,7 @@ class RandomFaultsTest {
     private static final long MUST_WORK_NANOS = 500_000_000L;
 
     private static final List<ClusterFault> FAULTS =
-            Arrays.stream(ClusterFault.values())
-                    .filter(
-                            fault ->
-                                    (","
-                                                    + System.getProperty(
-                                                            "walrus.mix.faults", fault.name())
-                                                    + ",")
-                                            .contains("," + fault.name() + ","))
-                    .toList();
+            selected("walrus.mix.faults", ClusterFault.values());
     private static final int DISK_MEGABYTES = 512;
     private static final long ONCE_PAUSE_NANOS = 4_000_000;
 
@@ -76,8 +69,59 @@ class RandomFaultsTest {
     private final List<String> story = new ArrayList<>();
     private MachineMonitor machine;
 
+    /** Injects a fault and repairs it. */
+    private interface Fault {
+        void hurt(FaultyCluster cluster) throws IOException;
+    }
+
+    /** Plays one fault, and checks the recovery from it. */
+    private interface Round {
+        void play(String name, Fault fault) throws IOException;
+    }
+
+    /** Chooses the faults of a run. */
+    private interface Schedule {
+        void play(FaultyCluster cluster, Round round) throws IOException;
+    }
+
     @Test
     void guaranteesHoldUnderRandomFaults() throws IOException {
+        check(this::playRandomFaults);
+    }
+
+    @Test
+    void nothingIsLostWhenAnyFileIsDamagedWhileAnotherNodeIsDown() throws IOException {
+        check(
+                (cluster, round) -> {
+                    for (var target : selected("walrus.mix.files", DamagedTail.Target.values())) {
+                        round.play(
+                                target.name(), same -> new DamagedTail(same, random, target).run());
+                    }
+                });
+    }
+
+    private static <E extends Enum<E>> List<E> selected(String property, E[] all) {
+        String names = System.getProperty(property);
+        return Arrays.stream(all)
+                .filter(one -> names == null || List.of(names.split(",", -1)).contains(one.name()))
+                .toList();
+    }
+
+    private void playRandomFaults(FaultyCluster cluster, Round round) throws IOException {
+        long endNanos = System.nanoTime() + (long) (MINUTES * 60 * 1e9);
+        List<ClusterFault> deck = new ArrayList<>();
+        while (System.nanoTime() - endNanos < 0) {
+            if (deck.isEmpty()) {
+                deck.addAll(FAULTS);
+                deck.removeIf(fault -> !fault.isPossible(cluster));
+                Collections.shuffle(deck, random);
+            }
+            ClusterFault fault = deck.remove(0);
+            round.play(fault.name(), same -> fault.hurt(same, random));
+        }
+    }
+
+    private void check(Schedule schedule) throws IOException {
         Path dir = Files.createTempDirectory("walrus-mix-");
         boolean isGood = false;
         tell("mix: seed %d, %.2f minutes, files in %s".formatted(SEED, MINUTES, dir));
@@ -86,7 +130,7 @@ class RandomFaultsTest {
                 FaultyCluster cluster = FaultyCluster.start(3, dir, ENVIRONMENT, disks)) {
             machine = watch;
             try {
-                List<Violation> violations = play(cluster);
+                List<Violation> violations = play(cluster, schedule);
                 assertThat(violations).as(replay(dir)).isEmpty();
                 cluster.passed();
                 isGood = true;
@@ -127,13 +171,12 @@ class RandomFaultsTest {
                 + dir;
     }
 
-    private List<Violation> play(FaultyCluster cluster) throws IOException {
+    private List<Violation> play(FaultyCluster cluster, Schedule schedule) throws IOException {
         for (String topic : TOPICS) {
             try (var wire = new Wire(cluster.clientPort(1))) {
                 assertThat(wire.ask("REGISTER " + topic)).isEqualTo("OK");
             }
         }
-        long endNanos = System.nanoTime() + (long) (MINUTES * 60 * 1e9);
         try (var load = new RecordedClients(cluster, recorder, TOPICS, KEYS);
                 var once =
                         new IdempotentClient(
@@ -143,15 +186,7 @@ class RandomFaultsTest {
             load.start(2, 2, SEED);
             once.start(TOPICS, load::newClient);
             int prober = load.newClient();
-            List<ClusterFault> deck = new ArrayList<>();
-            while (System.nanoTime() - endNanos < 0) {
-                if (deck.isEmpty()) {
-                    deck.addAll(FAULTS);
-                    deck.removeIf(fault -> !fault.isPossible(cluster));
-                    Collections.shuffle(deck, random);
-                }
-                round(cluster, load, prober, deck.remove(0));
-            }
+            schedule.play(cluster, (name, fault) -> round(cluster, load, prober, name, fault));
             machine.begin();
             load.end();
             once.end();
@@ -169,32 +204,32 @@ class RandomFaultsTest {
         return violations;
     }
 
-    private void round(FaultyCluster cluster, RecordedClients load, int prober, ClusterFault fault)
+    private void round(
+            FaultyCluster cluster, RecordedClients load, int prober, String name, Fault fault)
             throws IOException {
-        recorder.faultBegins(fault.name());
+        recorder.faultBegins(name);
         var pause = new WritePause(cluster, load, TOPICS);
         pause.start();
-        fault.hurt(cluster, random);
+        fault.hurt(cluster);
         long healedNanos = System.nanoTime();
         long wellNanos = awaitRecovery(cluster, load, prober);
         long longestMillis = pause.end();
-        mustWork(cluster, load, prober, fault);
+        mustWork(cluster, load, prober, name);
         tell(
-                "mix: %-16s writes paused for at most %5d ms, all well %5d ms after it was healed"
-                        .formatted(fault, longestMillis, (wellNanos - healedNanos) / 1_000_000));
+                "mix: %-18s writes paused for at most %5d ms, all well %5d ms after it was healed"
+                        .formatted(name, longestMillis, (wellNanos - healedNanos) / 1_000_000));
     }
 
     /**
      * A moment in which every call must succeed. Where the machine itself stood still in it, that
      * moment does not count and there is another one, as long as a cluster is given to recover.
      */
-    private void mustWork(
-            FaultyCluster cluster, RecordedClients load, int prober, ClusterFault fault) {
+    private void mustWork(FaultyCluster cluster, RecordedClients load, int prober, String fault) {
         long endNanos = System.nanoTime() + RECOVERY_MAX.toNanos();
         boolean isFair = false;
         while (!isFair) {
             machine.begin();
-            recorder.mustWork(fault.name());
+            recorder.mustWork(fault);
             // A busy machine may write to one topic only in the moment that is left.
             isWell(cluster, load, prober, cluster.ids().get(0));
             LockSupport.parkNanos(MUST_WORK_NANOS);

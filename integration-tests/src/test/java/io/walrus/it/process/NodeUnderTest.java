@@ -138,6 +138,13 @@ public final class NodeUnderTest implements AutoCloseable {
         }
     }
 
+    /** Waits until the node is ready or has ended, and returns whether it is ready. */
+    public boolean comesUp() {
+        return ready.handle((done, ended) -> ended == null)
+                .orTimeout(SECONDS_MAX, TimeUnit.SECONDS)
+                .join();
+    }
+
     /** Every line that the process has printed. */
     public List<String> said() {
         synchronized (said) {
