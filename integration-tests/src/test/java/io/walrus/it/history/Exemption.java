@@ -87,9 +87,8 @@ public enum Exemption {
                     + " refused later. The disks are copied while no topic offset is undecided.",
             "The copy cannot know what the original decided after it was made."),
     OLDER_FEATURE_LEVEL(
-            "Before an upgrade, a restore may take more space, a transaction that is open during a"
-                    + " failover after a loss may abort, and a marker may hold retention back.",
-            "Nodes of an earlier release must be able to read everything that is stored."),
+            "Before an upgrade, a restore may take more space, and a marker may hold retention back. A transaction may abort at a failover after a loss, or be incomplete after its coordinator has lost unsynced state.",
+            "Nodes of an earlier release must be able to read everything that is stored, so these facts cannot be recorded."),
     STALLED_MACHINE(
             "Calls to real processes may fail while the test machine itself stands still for longer than a lease can spare. All other checks still apply.",
             "A node cannot tell that from the failure of the others.",

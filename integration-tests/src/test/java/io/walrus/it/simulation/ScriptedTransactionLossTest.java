@@ -19,6 +19,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
+import io.walrus.wal.FsyncPolicy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,6 +36,42 @@ final class ScriptedTransactionLossTest {
     private static final int ORPHAN_MILLIS = 11_000;
 
     private final List<String> trace = new ArrayList<>();
+
+    /** A partition would take the new transaction's records for repetitions of the old one's. */
+    @Test
+    void coordinatorThatHasLostUnsyncedStateDoesNotGrantAnEpochAgain() {
+        Script.run(
+                new Timeline(1, Optional.empty()),
+                3,
+                ScriptedTransactionLossTest::commitAfterPowerCut);
+    }
+
+    private static void commitAfterPowerCut(Script script) {
+        Cluster cluster = script.cluster;
+        cluster.levels.upgrade(FeatureLevel.NEWEST);
+        for (Machine machine : cluster.machines) {
+            machine.fsync = Optional.of(FsyncPolicy.none());
+            machine.kill();
+            machine.start();
+        }
+        new Convergence(cluster).await();
+        var before = new ScriptedProducer(script, "shop");
+        script.clients.insist(new Command.Roll(TransactionScript.stateTopicOf("shop")));
+        before.abort();
+        before.append(Script.TOPIC, "old");
+        before.commit();
+        script.clients.insist(new Command.Roll(Script.TOPIC));
+        cluster.time.runFor(200);
+
+        cluster.machines.forEach(Machine::loseUnsyncedWrites);
+        cluster.machines.forEach(Machine::start);
+        new Convergence(cluster).await();
+        var after = new ScriptedProducer(script, "shop");
+        after.append(Script.TOPIC, "new");
+        after.commit();
+
+        assertThat(script.read(cluster.machine(1))).containsExactly("old", "new");
+    }
 
     @Test
     void recoveryCompletesACommitWhoseDecisionSurvives() {

@@ -148,7 +148,10 @@ final class TransactionChecker {
     }
 
     private boolean hasLostDecision(Attempt attempt) {
-        return hasLostChange(attempt.coordinator, attempt);
+        return hasLostChange(attempt.coordinator, attempt)
+                || attempt.coordinator
+                        .filter(topic -> lost.hasUnrecordedChange(topic, attempt.endMoment))
+                        .isPresent();
     }
 
     private boolean hasLostChange(Optional<String> state, Attempt attempt) {

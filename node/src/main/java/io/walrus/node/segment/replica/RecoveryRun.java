@@ -14,6 +14,7 @@ import io.walrus.metadata.ReplicaPlacement;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.internal.InternalCommands;
 import io.walrus.node.segment.Reason;
@@ -227,12 +228,16 @@ final class RecoveryRun {
      * Acknowledged entries beyond the count may be on a replica that has left, or follow damage.
      * Their replica sets them aside only if the loss is recorded. That comes before any replica is
      * sealed, since the next recovery would trust a sealed one.
+     *
+     * <p>A coordinator of transactions must also learn of entries that no replica may have kept. It
+     * would otherwise grant an epoch again, whose new records a partition takes for repetitions.
      */
     private CompletionStage<Void> recordIfLost(
             SegmentRecovery found, List<SegmentRecovery.Answer> told) {
         boolean mayHaveTail =
                 told.size() < segment.replicas().size()
-                        || told.stream().anyMatch(answer -> answer.count() > found.count());
+                        || told.stream().anyMatch(answer -> answer.count() > found.count())
+                        || topic.kind() == TopicKind.TRANSACTIONS;
         if (!mayHaveTail
                 || SegmentRecovery.hasAllEntries(segment, told)
                 || metadata.view().featureLevel() < FeatureLevel.INTEGRITY) {
