@@ -10,9 +10,8 @@ import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.task.Maintenance;
 import io.walrus.node.task.Scheduler;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -100,10 +99,12 @@ public final class RoutingVerticle extends VerticleBase {
         if (plane == null) {
             return Future.succeededFuture();
         }
-        CompletableFuture<Void> idle = plane.quiesceCursors().get().toCompletableFuture();
-        return Future.fromCompletionStage(
-                        idle.orTimeout(options.rpcTimeoutMillis(), TimeUnit.MILLISECONDS))
-                .otherwiseEmpty();
+        CompletionStage<Void> idle =
+                scheduler.within(
+                        options.rpcTimeoutMillis(),
+                        plane.quiesceCursors().get(),
+                        TimeoutException::new);
+        return Future.fromCompletionStage(idle).otherwiseEmpty();
     }
 
     /** Ends all long polls, now and later, so that they do not delay a shutdown. */

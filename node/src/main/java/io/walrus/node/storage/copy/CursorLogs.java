@@ -145,7 +145,7 @@ public final class CursorLogs {
         return of(topic).term();
     }
 
-    /** The position that is stored here, whoever has stored it. It may block. */
+    /** The position that is stored here, from any leader. It may block. */
     public CursorPosition lastPosition(StoredTopic topic) {
         return of(topic).place();
     }
