@@ -54,8 +54,15 @@ public final class FrameScan {
      * @param endOffset behind the last entry that is lost
      * @param end where the next whole frame starts; the end of the file if there is none
      * @param looksLost nothing seems to have been written there
+     * @param precedingMillis the timestamp of the last whole frame before it
      */
-    public record Hole(int position, long offset, long endOffset, int end, boolean looksLost) {}
+    public record Hole(
+            int position,
+            long offset,
+            long endOffset,
+            int end,
+            boolean looksLost,
+            long precedingMillis) {}
 
     /** Sees each whole frame, in order. */
     public interface FrameVisitor {
@@ -109,7 +116,7 @@ public final class FrameScan {
             boolean looksLost = looksLost(position, next) && !isDamaged();
             window.load(next, FrameFormat.HEADER_BYTES);
             long found = FrameFormat.firstOffset(window.bytes, next - window.base);
-            holes.add(new Hole(position, nextOffset, found, next, looksLost));
+            holes.add(new Hole(position, nextOffset, found, next, looksLost, timestampMillis));
             position = next;
             nextOffset = found;
         }
@@ -252,6 +259,7 @@ public final class FrameScan {
                 garbageBytes += lastPosition - hole.position();
                 position = hole.position();
                 nextOffset = hole.offset();
+                timestampMillis = hole.precedingMillis();
                 index.forgetFrom(position);
                 holes.subList(at, holes.size()).clear();
                 tailLooksLost = true;
@@ -266,7 +274,7 @@ public final class FrameScan {
     private void keepDamagedLast() {
         if (position < mark.bytes()) {
             long lostTo = Math.max(nextOffset, header.firstOffset() + mark.entries());
-            holes.add(new Hole(position, nextOffset, lostTo, mark.bytes(), false));
+            holes.add(new Hole(position, nextOffset, lostTo, mark.bytes(), false, timestampMillis));
             nextOffset = lostTo;
             int end = Math.min(mark.bytes(), fileBytes);
             garbageBytes = Math.max(0, position + garbageBytes - end);
