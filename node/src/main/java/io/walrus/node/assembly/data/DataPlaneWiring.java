@@ -243,6 +243,9 @@ public final class DataPlaneWiring {
                 new CommittedOffsets(
                         coordinators, self.nodeId(), metadata, liveNodes, participants);
         participants.register(TopicKind.KAFKA_OFFSETS, committedOffsets);
+        var survey =
+                new NodeSurvey(
+                        self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
         var groups =
                 new Groups(
                         coordinators,
@@ -252,7 +255,8 @@ public final class DataPlaneWiring {
                         memory.budget(NodeMemory.Use.READ_AHEAD),
                         memory.groups(),
                         scheduler,
-                        store.clock()::agreedMillis);
+                        store.clock()::agreedMillis,
+                        () -> survey.awaitClockCheck(scheduler));
 
         var sizes = new TopicSizes(self, metadata, store, peers);
         var positions = new ReaderPositions(dataPlane, metadata);
@@ -263,9 +267,7 @@ public final class DataPlaneWiring {
                         positions::ofGroups,
                         positions::ofKafkaGroups,
                         skips::skipHoles);
-        var survey =
-                new NodeSurvey(
-                        self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
+
         var links = new LinkMonitor(self, metadata, gossip, peers, store, liveNodes, scheduler);
         var drain =
                 new Drain(

@@ -11,6 +11,7 @@ import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.DiskUsage;
+import io.walrus.node.task.Scheduler;
 import io.walrus.node.task.SickNodes;
 import io.walrus.node.task.Sickness;
 import io.walrus.node.task.Stages;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -47,6 +49,8 @@ public final class NodeSurvey {
 
     private static final int REPORTED_DAMAGE_MAX = 256;
 
+    private static final long CLOCK_CHECK_MILLIS = 20;
+
     private final int self;
     private final MetadataService metadata;
     private final SegmentStore store;
@@ -64,6 +68,8 @@ public final class NodeSurvey {
     private final Supplier<DiskUsage> ownDisk;
     private final Ticker ticker = new Ticker(this::askAgain);
     private final AtomicBoolean isMeasuring = new AtomicBoolean();
+    private final AtomicBoolean isCheckingClock = new AtomicBoolean();
+    private final CompletableFuture<Void> clockCheck = new CompletableFuture<>();
     private volatile Set<Integer> drainingAtLastTick = Set.of();
 
     /** The version of the metadata, and the time, at the last measurement. Guarded by this. */
@@ -163,6 +169,31 @@ public final class NodeSurvey {
     /** Returns the last known disk usage of each member. Earlier releases report none. */
     public Map<Integer, DiskUsage> disks() {
         return Map.copyOf(disks);
+    }
+
+    /**
+     * Completes once a wrong clock on this node would be noticed. A node waits for that only once,
+     * and no longer than a useful answer can take.
+     */
+    public CompletionStage<Void> awaitClockCheck(Scheduler scheduler) {
+        if (knowsTheTime()) {
+            return CompletableFuture.completedStage(null);
+        }
+        if (isCheckingClock.compareAndSet(false, true)) {
+            checkClock(scheduler, ClusterClock.TOLERANCE_MILLIS);
+        }
+        return clockCheck;
+    }
+
+    private void checkClock(Scheduler scheduler, long remainingMillis) {
+        if (knowsTheTime() || remainingMillis <= 0) {
+            clockCheck.complete(null);
+            return;
+        }
+        askOthers(node -> !answered.contains(node));
+        scheduler.schedule(
+                CLOCK_CHECK_MILLIS,
+                () -> checkClock(scheduler, remainingMillis - CLOCK_CHECK_MILLIS));
     }
 
     /** Whether a majority has answered, so that a wrong clock on this node would be noticed. */

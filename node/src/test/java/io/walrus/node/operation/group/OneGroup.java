@@ -144,7 +144,8 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
                         budget,
                         new StateMemory(STATE_BYTES_MAX),
                         scheduler,
-                        () -> scheduler.currentTimeMillis() + wallOffsetMillis);
+                        () -> scheduler.currentTimeMillis() + wallOffsetMillis,
+                        () -> CompletableFuture.completedStage(null));
     }
 
     void apply(MetadataCommand command) {
