@@ -25,11 +25,8 @@ public enum Exemption {
                     + " replica has kept.",
             "No disk shows that they were delivered."),
     LOST_STATE(
-            "Likewise, a coordinator forgets a request whose change no replica has kept: a new"
-                    + " group, an acknowledgement, a Kafka member or offset, or a step of a"
-                    + " transaction, which may then be incomplete.",
-            "No disk has the change. Partitions sync independently, so some may already have"
-                    + " applied a decision that is lost."),
+            "Likewise, a coordinator forgets a request whose change no replica has kept: a new group, a delivery and with it its acknowledgement, a Kafka member or offset, or a step of a transaction, which may then be incomplete.",
+            "No disk has the change. Partitions sync independently, so some may already have applied a decision that is lost."),
     ERASED_TAIL(
             "After a crash, a node does not notice that the synced end of a file of its log was"
                     + " zeroed or cut off, or has several changed bytes that look like an unwritten"
@@ -87,7 +84,7 @@ public enum Exemption {
                     + " refused later. The disks are copied while no topic offset is undecided.",
             "The copy cannot know what the original decided after it was made."),
     OLDER_FEATURE_LEVEL(
-            "Before an upgrade, a restore may take more space, and a marker may hold retention back. A transaction may abort at a failover after a loss, or be incomplete after its coordinator has lost unsynced state.",
+            "Before an upgrade, a restore may take more space, and a marker may hold retention back. A transaction may abort at a failover after a loss, or be incomplete after unsynced writes of its coordinator or partitions were lost.",
             "Nodes of an earlier release must be able to read everything that is stored, so these facts cannot be recorded."),
     STALLED_MACHINE(
             "Calls to real processes may fail while the test machine itself stands still for longer than a lease can spare. All other checks still apply.",

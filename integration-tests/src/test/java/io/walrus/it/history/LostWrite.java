@@ -56,9 +56,7 @@ public sealed interface LostWrite {
                 return Stream.of(new Keep(rule.call(), entries, rule.unread()));
             }
             if (operation instanceof Work work && work.step() == WorkStep.ACKNOWLEDGED) {
-                return Stream.of(
-                        part(work, work.step(), value -> !values.contains(value)),
-                        part(work, WorkStep.PERHAPS_ACKNOWLEDGED, values::contains));
+                return split(work, values::contains);
             }
             if (operation instanceof Work work && work.step() == WorkStep.TAKEN && isEarlier) {
                 return Stream.of(part(work, work.step(), value -> !values.contains(value)));
@@ -144,18 +142,48 @@ public sealed interface LostWrite {
 
         @Override
         public Stream<Operation> revise(Operation operation, List<Operation> ofTopic) {
-            if (!(operation instanceof Work work)
-                    || !work.group().equals(group)
-                    || !new Span(writtenStamp, stamp).overlaps(work.call())) {
+            if (!(operation instanceof Work work) || !work.group().equals(group)) {
                 return Stream.of(operation);
             }
+            if (!isLost(work)) {
+                return work.step() == WorkStep.ACKNOWLEDGED && stamp < work.call().startStamp()
+                        ? split(work, value -> hasLostDelivery(value, work, ofTopic))
+                        : Stream.of(work);
+            }
             return switch (work.step()) {
-                case ACKNOWLEDGED ->
-                        Stream.of(part(work, WorkStep.PERHAPS_ACKNOWLEDGED, value -> true));
+                case ACKNOWLEDGED -> split(work, value -> true);
                 case IN_ORDER -> Stream.empty();
                 default -> Stream.of(work);
             };
         }
+
+        private boolean isLost(Work work) {
+            return new Span(writtenStamp, stamp).overlaps(work.call());
+        }
+
+        /** A group ignores the acknowledgement of an entry that it does not remember delivering. */
+        private boolean hasLostDelivery(
+                String value, Work acknowledgement, List<Operation> ofTopic) {
+            return ofTopic.stream()
+                    .filter(other -> other.call().endedBefore(acknowledgement.call()))
+                    .flatMap(other -> other instanceof Work work ? Stream.of(work) : Stream.empty())
+                    .filter(
+                            work ->
+                                    work.group().equals(group)
+                                            && TopicHistory.valuesRead(work).contains(value))
+                    .reduce((earlier, later) -> later)
+                    .filter(this::isLost)
+                    .isPresent();
+        }
+    }
+
+    /** Leaves the outcome of an acknowledgement open for some of its entries. */
+    private static Stream<Operation> split(Work acknowledgement, Predicate<String> isInDoubt) {
+        return acknowledgement.values().stream().noneMatch(isInDoubt)
+                ? Stream.of(acknowledgement)
+                : Stream.of(
+                        part(acknowledgement, WorkStep.ACKNOWLEDGED, isInDoubt.negate()),
+                        part(acknowledgement, WorkStep.PERHAPS_ACKNOWLEDGED, isInDoubt));
     }
 
     private static Operation part(Work work, WorkStep step, Predicate<String> isIncluded) {

@@ -94,6 +94,20 @@ final class LostWriteTest {
         assertThat(defects(lost)).containsExactly(Defect.DONE_CAME_AGAIN);
     }
 
+    @Test
+    void acknowledgementOfALostDeliveryCountsOnlyAfterAnotherDelivery() {
+        long written = stamps.incrementAndGet();
+        work(WorkStep.TAKEN, "a");
+        var lost = new LostWrite.GroupChanges(TOPIC, GROUP, written, stamps.incrementAndGet());
+
+        work(WorkStep.ACKNOWLEDGED, "a");
+        work(WorkStep.TAKEN, "a");
+        assertThat(defects(lost)).isEmpty();
+        work(WorkStep.ACKNOWLEDGED, "a");
+        work(WorkStep.TAKEN, "a");
+        assertThat(defects(lost)).containsExactly(Defect.DONE_CAME_AGAIN);
+    }
+
     private static LostWrite movesFrom(String value, long stamp) {
         return new LostWrite.CursorMoves(TOPIC, placeOf(value), new Place(1, VALUES.size()), stamp);
     }

@@ -343,10 +343,10 @@ final class LostWrites {
                                                 && fromMoment < tail.moment()));
     }
 
-    /** Whether a coordinator has lost changes before a moment, and cannot have been told. */
-    boolean hasUnrecordedChange(String stateTopic, long moment) {
+    /** Like {@link #hasChange}, for a loss of which no coordinator can have been told. */
+    boolean hasUnrecordedChange(String topic, long fromMoment, long toMoment) {
         return Exemption.OLDER_FEATURE_LEVEL.appliesIf(
-                lostBeforeUpgrade.contains(stateTopic) && hasChange(stateTopic, 0, moment));
+                lostBeforeUpgrade.contains(topic) && hasChange(topic, fromMoment, toMoment));
     }
 
     /** Returns the internal topic that has the state of a group. */

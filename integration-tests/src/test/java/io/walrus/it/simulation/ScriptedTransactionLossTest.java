@@ -4,6 +4,7 @@ import static io.walrus.it.simulation.Script.TOPIC;
 import static io.walrus.it.simulation.TransactionScript.OTHER;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.Future;
 import io.walrus.cli.backup.BackupCommands;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
@@ -48,13 +49,7 @@ final class ScriptedTransactionLossTest {
 
     private static void commitAfterPowerCut(Script script) {
         Cluster cluster = script.cluster;
-        cluster.levels.upgrade(FeatureLevel.NEWEST);
-        for (Machine machine : cluster.machines) {
-            machine.fsync = Optional.of(FsyncPolicy.none());
-            machine.kill();
-            machine.start();
-        }
-        new Convergence(cluster).await();
+        restartWithoutSyncs(cluster);
         var before = new ScriptedProducer(script, "shop");
         script.clients.insist(new Command.Roll(TransactionScript.stateTopicOf("shop")));
         before.abort();
@@ -63,14 +58,54 @@ final class ScriptedTransactionLossTest {
         script.clients.insist(new Command.Roll(Script.TOPIC));
         cluster.time.runFor(200);
 
-        cluster.machines.forEach(Machine::loseUnsyncedWrites);
-        cluster.machines.forEach(Machine::start);
-        new Convergence(cluster).await();
+        blackOut(cluster);
         var after = new ScriptedProducer(script, "shop");
         after.append(Script.TOPIC, "new");
         after.commit();
 
         assertThat(script.read(cluster.machine(1))).containsExactly("old", "new");
+    }
+
+    @Test
+    void commitIsCompletedIfAPowerCutTakesOnlyItsMarker() {
+        Script.run(
+                new Timeline(1, Optional.empty()),
+                3,
+                ScriptedTransactionLossTest::loseOnlyTheMarker);
+    }
+
+    private static void loseOnlyTheMarker(Script script) {
+        restartWithoutSyncs(script.cluster);
+        var producer = new ScriptedProducer(script, "shop");
+        producer.append(Script.TOPIC, "synced");
+        script.cluster.time.runFor(200);
+        for (Node node : script.cluster.serving()) {
+            script.clients.await(Future.fromCompletionStage(node.store().replicas().sync()));
+        }
+        producer.commit();
+        script.cluster.time.runFor(200);
+        script.clients.insist(new Command.Roll(TransactionScript.stateTopicOf("shop")));
+
+        blackOut(script.cluster);
+
+        assertThat(script.read(script.cluster.machine(1))).containsExactly("synced");
+    }
+
+    private static void restartWithoutSyncs(Cluster cluster) {
+        cluster.levels.upgrade(FeatureLevel.NEWEST);
+        for (Machine machine : cluster.machines) {
+            machine.fsync = Optional.of(FsyncPolicy.none());
+            machine.kill();
+            machine.start();
+        }
+        new Convergence(cluster).await();
+    }
+
+    private static void blackOut(Cluster cluster) {
+        cluster.machines.forEach(Machine::loseUnsyncedWrites);
+        cluster.machines.forEach(Machine::start);
+        new Convergence(cluster).await();
+        cluster.time.runFor(ORPHAN_MILLIS);
     }
 
     @Test

@@ -64,6 +64,9 @@ final class TransactionChecker {
 
         Optional<String> inputState = Optional.empty();
 
+        /** The stored names of the partitions to which it has appended. */
+        final Set<String> partitions = new HashSet<>();
+
         /** When its producer asked for the epoch, and when it learned the outcome. */
         long beginMoment;
 
@@ -148,14 +151,38 @@ final class TransactionChecker {
     }
 
     private boolean hasLostDecision(Attempt attempt) {
-        return hasLostChange(attempt.coordinator, attempt)
-                || attempt.coordinator
-                        .filter(topic -> lost.hasUnrecordedChange(topic, attempt.endMoment))
-                        .isPresent();
+        return attempt.coordinator
+                        .filter(
+                                topic ->
+                                        lost.hasChange(
+                                                        topic,
+                                                        attempt.beginMoment,
+                                                        attempt.endMoment)
+                                                || lost.hasUnrecordedChange(
+                                                        topic, 0, attempt.endMoment))
+                        .isPresent()
+                || attempt.partitions.stream()
+                        .anyMatch(
+                                topic ->
+                                        lost.hasUnrecordedChange(
+                                                topic, attempt.beginMoment, Long.MAX_VALUE));
     }
 
-    private boolean hasLostChange(Optional<String> state, Attempt attempt) {
-        return state.filter(topic -> lost.hasChange(topic, attempt.beginMoment, attempt.endMoment))
+    /** A group stores its marker after the commit, but before the same producer's next commit. */
+    private boolean hasLostInput(Attempt attempt) {
+        long markedMoment =
+                attempts.stream()
+                        .filter(
+                                next ->
+                                        next.producer.equals(attempt.producer)
+                                                && next.outcome == Outcome.COMMITTED)
+                        .filter(next -> next.beginMoment > attempt.beginMoment)
+                        .mapToLong(next -> next.endMoment)
+                        .filter(moment -> moment > attempt.endMoment)
+                        .min()
+                        .orElse(Long.MAX_VALUE);
+        return attempt.inputState
+                .filter(topic -> lost.hasChange(topic, attempt.beginMoment, markedMoment))
                 .isPresent();
     }
 
@@ -295,7 +322,7 @@ final class TransactionChecker {
         Map<String, Attempt> results = new HashMap<>();
         Set<String> inDoubt = new HashSet<>();
         for (Attempt attempt : attempts) {
-            if (boundValues(attempt).isEmpty() || hasLostChange(attempt.inputState, attempt)) {
+            if (boundValues(attempt).isEmpty() || hasLostInput(attempt)) {
                 attempt.input.ifPresent(inDoubt::add);
             } else if (attempt.input.isPresent()
                     && boundValues(attempt).stream().anyMatch(visible::contains)) {

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.walrus.it.simulation.TransactionChecker.Attempt;
 import io.walrus.it.simulation.TransactionChecker.Outcome;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.Partition;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -138,6 +139,7 @@ final class TransactionClient {
                 () ->
                         "%s sends %s to partition %d of %s"
                                 .formatted(name, values, partition, topic));
+        attempt.partitions.add(new Partition(topic, partition).storedName());
         return protocol.append(topic, partition, values);
     }
 

@@ -230,14 +230,15 @@ final class RecoveryRun {
      * sealed, since the next recovery would trust a sealed one.
      *
      * <p>A coordinator of transactions must also learn of entries that no replica may have kept. It
-     * would otherwise grant an epoch again, whose new records a partition takes for repetitions.
+     * then repeats lost markers, aborts what may have lost a record, and grants no epoch again.
      */
     private CompletionStage<Void> recordIfLost(
             SegmentRecovery found, List<SegmentRecovery.Answer> told) {
         boolean mayHaveTail =
                 told.size() < segment.replicas().size()
                         || told.stream().anyMatch(answer -> answer.count() > found.count())
-                        || topic.kind() == TopicKind.TRANSACTIONS;
+                        || topic.kind() == TopicKind.TRANSACTIONS
+                        || topic.transactions().isPresent();
         if (!mayHaveTail
                 || SegmentRecovery.hasAllEntries(segment, told)
                 || metadata.view().featureLevel() < FeatureLevel.INTEGRITY) {
