@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -137,6 +140,29 @@ final class ClusterSimulationTest {
         throw new AssertionError("no run has a Kafka consumer that joins its group");
     }
 
+    @Test
+    @Tag("slow")
+    void promisesHoldForWhatSurvivesALossOfUnsyncedWrites() {
+        var features = new Features(Set.of(Feature.TRANSACTIONS, Feature.KAFKA));
+        for (long seed = 0; seed < 60; seed++) {
+            Setup setup = features.chooseSetup(new Timeline(seed, Optional.empty()));
+            if (setup.risk() == Setup.Risk.UNSYNCED_POWER_CUTS) {
+                Simulation.Result result = run(seed, features, Optional.empty());
+                assertThat(result.failures()).as("seed %d", seed).isEmpty();
+                if (result.lossEvents()
+                        .containsAll(Set.of("left on one replica", "lost on all replicas"))) {
+                    return;
+                }
+            }
+        }
+        throw new AssertionError("no run loses unsynced writes both on some and on all replicas");
+    }
+
+    private static Simulation.Result run(
+            long seed, Features features, Optional<Consumer<String>> trace) {
+        return ProductionLog.diverted(() -> Simulation.run(seed, features, trace));
+    }
+
     private static List<Simulation.Result> runSeeds() {
         var failed = new AtomicInteger();
         return Seeds.of(DEFAULT_SEEDS)
@@ -155,9 +181,7 @@ final class ClusterSimulationTest {
 
     private static List<String> traceOf(long seed, Features features) {
         List<String> lines = new ArrayList<>();
-        Simulation.Result result =
-                ProductionLog.diverted(
-                        () -> Simulation.run(seed, features, Optional.of(lines::add)));
+        Simulation.Result result = run(seed, features, Optional.of(lines::add));
         lines.add("fingerprint " + result.fingerprint());
         return lines;
     }
@@ -170,6 +194,9 @@ final class ClusterSimulationTest {
                         result.setup(),
                         result.failures().get(0),
                         result.seed(),
-                        FORCED.isEmpty() ? "" : " -Dwalrus.features=" + FORCED);
+                        Stream.of("walrus.features", "walrus.risk")
+                                .filter(System.getProperties()::containsKey)
+                                .map(name -> " -D%s=%s".formatted(name, System.getProperty(name)))
+                                .collect(Collectors.joining()));
     }
 }
