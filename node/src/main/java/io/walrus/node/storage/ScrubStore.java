@@ -159,9 +159,13 @@ public final class ScrubStore {
 
     private long visit(StoredSegment segment, long from, EntryVisitor visitor) {
         boolean wasDamaged = replicas.isDamaged(segment);
+        var log = new StoredLog(wal, packed);
+        if (from == 0) {
+            // A hash must come from the disk, and must not keep a reader's entries in the cache.
+            log.discardCachedEntries(segment);
+        }
         try {
-            return replicas.read(
-                    segment, from, () -> new StoredLog(wal, packed).visit(segment, from, visitor));
+            return replicas.read(segment, from, () -> log.visit(segment, from, visitor));
         } catch (WalException refused) {
             if (StorageFailures.isDamage(refused) && !wasDamaged) {
                 damagedAtHashing.add(segment);

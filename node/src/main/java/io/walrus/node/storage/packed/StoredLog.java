@@ -36,6 +36,11 @@ public final class StoredLog implements SegmentLog {
         return visit(segment, offset, visitor, true);
     }
 
+    /** Drops the batches that readers have expanded, so that the next visit reads the log. */
+    public void discardCachedEntries(StoredSegment segment) {
+        packed.cache().discardEntries(segment);
+    }
+
     /** Like {@link #visit}, but the entries of a batch may have only their headers. */
     public long visitHeaders(StoredSegment segment, long offset, EntryVisitor visitor) {
         return visit(segment, offset, visitor, false);
