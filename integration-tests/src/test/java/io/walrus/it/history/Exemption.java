@@ -37,6 +37,10 @@ public enum Exemption {
     ERASED_RAFT_TAIL(
             "A node does not notice that whole sectors at the synced end of its Raft log read as zeros after a power cut, or that its log and the record of its end have both gone back to an earlier state. Only scripts inject such damage.",
             "These are the bytes of a write that never completed, or of a node that stopped earlier. Only another member can tell."),
+    UNKNOWN_EXTENT(
+            "After both a flipped bit and a power cut, a report of damage may include unsynced frames that are missing beside the damaged one.",
+            "The missing frames have no header, so the range cannot be divided.",
+            "ReopenCheck"),
     UNKNOWN_OWNER(
             "After a crash, damage to one of the last records of a shared file stops every topic"
                     + " that may have owned it. No intact entry is lost.",

@@ -30,6 +30,7 @@ final class LastCopyFault {
     private final Cluster cluster;
     private final Timeline time;
     private final BiConsumer<Integer, Runnable> later;
+    private final List<Machine> cutOff = new ArrayList<>();
 
     /**
      * @param later runs a step within that many milliseconds, unless all faults end before
@@ -97,10 +98,18 @@ final class LastCopyFault {
             }
             default -> {
                 machine.note("FAULT: is cut off");
+                cutOff.add(machine);
                 cluster.isolate(machine, true);
-                return () -> cluster.isolate(machine, false);
+                return () -> reconnect(machine);
             }
         }
+    }
+
+    /** The links to another node that is cut off stay cut. */
+    private void reconnect(Machine machine) {
+        cutOff.remove(machine);
+        cluster.isolate(machine, false);
+        cutOff.forEach(other -> cluster.isolate(other, true));
     }
 
     /** If a recovery waits for the only node that is down, every other node must say so. */
