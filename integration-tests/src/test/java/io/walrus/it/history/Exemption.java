@@ -12,7 +12,7 @@ import java.util.List;
 public enum Exemption {
     UNANSWERED_REQUEST(
             "A request without a reply may or may not have taken effect. Such a GET may have"
-                    + " consumed entries that nobody receives.",
+                    + " consumed entries that no client receives.",
             "A client cannot tell a lost request from a lost reply, and delivering those entries"
                     + " again could repeat them."),
     LOST_ENTRIES(
@@ -76,7 +76,7 @@ public enum Exemption {
             "In that protocol, a delayed request looks the same as one of the next transaction."),
     OPEN_TRANSACTION(
             "Counts and lags may include the records that an open transaction holds back.",
-            "Nobody knows yet whether they will be committed."),
+            "Their outcome is not decided yet."),
     UNFINISHED_UPLOAD(
             "An attached topic lacks whole transactions of which the command has warned.",
             "Their outcome has not reached the object store."),
@@ -91,7 +91,7 @@ public enum Exemption {
             "Before an upgrade, a restore may take more space, and a marker may hold retention back. A transaction may abort at a failover after a loss, or be incomplete after unsynced writes of its coordinator or partitions were lost.",
             "Nodes of an earlier release must be able to read everything that is stored, so these facts cannot be recorded."),
     STALLED_MACHINE(
-            "Calls to real processes may fail while the test machine itself stands still for longer than a lease can spare. All other checks still apply.",
+            "Calls to real processes may fail while the test machine itself is stalled for longer than a lease can spare. All other checks still apply.",
             "A node cannot tell that from the failure of the others.",
             "RandomFaultsTest"),
     SIMULATED_HOLES(

@@ -43,7 +43,10 @@ final class ExemptionTest {
         ManualPage.at("node/docs/internals/testing.md")
                 .checkTable(
                         "exemptions",
-                        List.of("What is accepted", "Why no system can do better", "Where"),
+                        List.of(
+                                "Accepted behaviour",
+                                "Reason why no system can do better",
+                                "Checkers"),
                         rows.stream());
     }
 
