@@ -61,10 +61,8 @@ public enum Exemption {
                     + " its own object or manifest.",
             "The object was the only copy."),
     WRONG_CLOCKS(
-            "A delayed record is delivered early, or compaction removes a record early, by at most"
-                    + " the error that two clocks share, plus three seconds.",
-            "A node learns the time only from its clock and those of the others, and the network"
-                    + " delays their answers."),
+            "A delayed record is delivered, a record is compacted or a producer is forgotten early, by at most the error that two clocks share, plus three seconds.",
+            "A node learns the time only from its clock and those of the others, and the network delays their answers."),
     STALE_REPLICA(
             "A read may reflect the state before a deletion or a compaction that its node has not"
                     + " yet heard of.",
