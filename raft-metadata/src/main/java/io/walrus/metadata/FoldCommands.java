@@ -295,6 +295,14 @@ final class FoldCommands {
         segments.subList(at, at + inputs.size()).clear();
         segments.addAll(at, outputs);
         TopicMetadata replaced = CompactionCommands.stopped(topic.withCompactedSegments(segments));
+        SegmentMetadata first = inputs.get(0);
+        boolean wasMissing = first.remote().filter(RemoteCopy::isMissing).isPresent();
+        if (wasMissing
+                && state.featureLevel() >= FeatureLevel.INTEGRITY
+                && replaced.catalog().isPresent()) {
+            // The catalog in the store names the missing object, and not yet what replaces it.
+            replaced = replaced.withCatalog(replaced.catalog().get().before(first));
+        }
         return Commands.changed(withExpiredManifests(state, inputs).withTopic(replaced));
     }
 

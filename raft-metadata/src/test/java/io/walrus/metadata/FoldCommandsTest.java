@@ -7,6 +7,7 @@ import io.walrus.metadata.FoldCommand.Output;
 import io.walrus.metadata.FoldCommand.Unfold;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.Tiering.Garbage;
+import io.walrus.metadata.TieringCommand.CheckpointCatalog;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Segments 1 to 6 are sealed. Segment 3 is empty, and 6 is the only other one with a replica. */
 final class FoldCommandsTest {
@@ -178,6 +181,22 @@ final class FoldCommandsTest {
                         unfold(1, 4, 2, 5),
                         unfold(1, 2, 4, 5, 9))
                 .forEach(this::refused);
+    }
+
+    /** The catalog in the store still names the lost manifest, so an attach may find no piece. */
+    @ParameterizedTest
+    @CsvSource({"12, false", "13, true"})
+    void piecesOfALostManifestAwaitTheNextCatalog(int level, boolean areUnlisted) {
+        applied(fold(3, "own/m"));
+        applied(new MetadataCommand.UseFeatureLevel(level));
+        applied(new CheckpointCatalog(TOPIC, topic().id(), "own", List.of("own/m")));
+        applied(new TieringCommand.MarkCopy(FIRST, "own/m", true));
+
+        applied(unfold(1, 2));
+
+        assertThat(topic().segments().subList(0, 2))
+                .map(piece -> CatalogCheckpoint.isUnlisted(state, topic(), piece))
+                .containsOnly(areUnlisted);
     }
 
     @Test
