@@ -167,7 +167,7 @@ final class TieringChecks {
 
     /**
      * The pieces of a lost manifest are found by their segments' numbers. That includes what a copy
-     * of the cluster had uploaded for those segments, which nobody needs once it is destroyed.
+     * of the cluster had uploaded for those segments, which has no reader once it is destroyed.
      */
     private boolean isLeftByCopy(String key) {
         return writtenByCopies.contains(key)

@@ -90,7 +90,7 @@ class RecoverCommandTest {
         assertThat(recover(root, "no\n")).isEqualTo(1);
         assertThat(Folders.hashes(root)).isEqualTo(before);
 
-        // An earlier start has found a loss. The recovered cluster has nobody to catch up with.
+        // An earlier start has found a loss. The recovered cluster has no other voter.
         Files.writeString(root.resolve("metadata/unsure"), "an earlier finding");
         assertThat(recover(root, "yes\n")).as(output).isZero();
         assertThat(output).contains("may lack changes", "an earlier finding");
