@@ -136,6 +136,38 @@ final class ClusterTest {
         }
     }
 
+    /** Node 3 starts from a snapshot with the lost store, and applies nothing without a leader. */
+    @Test
+    void newStoreFormsAMajorityWithAMemberWhoseSnapshotIsOlder() {
+        try (Members members = Members.of(3, directory)) {
+            Members.await(members.get(3).snapshot());
+            members.stop(2);
+            members.wipe(2);
+            String store = members.start(2).holder().storeId();
+            for (RaftMetadata member : members.all()) {
+                Members.eventually(
+                        () ->
+                                member.status().voters().size() == 3
+                                        && member.view()
+                                                .node(2)
+                                                .filter(node -> node.storeId().equals(store))
+                                                .isPresent());
+            }
+            // The entry that has made node 2 a voter is committed once a later one is.
+            var create = new CreateTopic("logs", Placement.single(1));
+            Members.eventually(() -> Members.await(members.get(2).propose(create)).isApplied());
+            Members.eventually(() -> members.get(3).view().topic("logs").isPresent());
+            List.of(1, 2, 3).forEach(members::stop);
+
+            List.of(2, 3).forEach(id -> members.launch(members.options(id)));
+
+            for (RaftMetadata member : members.all()) {
+                Members.await(member.ready());
+                assertThat(member.view().topics()).containsOnlyKeys("logs");
+            }
+        }
+    }
+
     @Test
     void wholeClusterRestartsFromDisk() {
         try (Members members = Members.of(3, directory)) {

@@ -64,7 +64,7 @@ record MemberAccess(
             return Access.OUTDATED;
         }
         Optional<NodeMetadata> node = published.view().node(hello.nodeId());
-        boolean isReplaced = node.isPresent() && !node.get().storeId().equals(hello.storeId());
+        boolean isReplaced = node.isPresent() && hasOtherStore(node.get(), hello);
         boolean isThere =
                 members.claimOf(hello.storeId(), hello.boot(), hello.address())
                         == KnownMembers.Claim.KNOWN;
@@ -75,12 +75,16 @@ record MemberAccess(
     @Override
     public boolean isCurrent(Hello hello) {
         for (NodeMetadata node : published.view().nodes().values()) {
-            if (node.raftName().equals(hello.raftAddress())
-                    && !node.storeId().equals(hello.storeId())) {
+            if (node.raftName().equals(hello.raftAddress()) && hasOtherStore(node, hello)) {
                 return false;
             }
         }
         return MemberPolicy.super.isCurrent(hello);
+    }
+
+    private boolean hasOtherStore(NodeMetadata registered, Hello hello) {
+        return !registered.storeId().equals(hello.storeId())
+                && !(registered.id() == hello.nodeId() && witness.isAboutToBeRegistered(hello));
     }
 
     @Override

@@ -338,7 +338,9 @@ public final class MemberLifecycle {
             try {
                 started.start();
                 started.raftNode.readRegistrations(witness::logged);
-                store.loaded(started.raftNode.lastLogIndex(), started.raftNode.wasUnsureAtStart());
+                long loggedIndex = started.raftNode.lastLogIndex();
+                witness.unappliedWhile(() -> started.appliedIndex() < loggedIndex);
+                store.loaded(loggedIndex, started.raftNode.wasUnsureAtStart());
             } catch (MetadataStartException e) {
                 throw failure.isCompletedExceptionally() ? withCause(e, failure) : e;
             } finally {
