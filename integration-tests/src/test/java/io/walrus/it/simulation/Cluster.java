@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 
 /** The machines of a run, and what connects them. */
 final class Cluster {
@@ -148,6 +149,23 @@ final class Cluster {
         Set<Integer> nodes = new TreeSet<>(consensus.state().nodes().keySet());
         consensus.leader().map(Member::live).ifPresent(nodes::removeAll);
         return nodes;
+    }
+
+    /** Waits until a node that has crashed or lost its lease may be given partitions again. */
+    void awaitMayLead(Machine machine) {
+        BooleanSupplier mayLead =
+                () ->
+                        isAllLive()
+                                && serving().stream()
+                                        .allMatch(
+                                                node ->
+                                                        node.store()
+                                                                .sickNodes()
+                                                                .roomOf(machine.id)
+                                                                .isEmpty());
+        if (!time.runUntil(mayLead, 120_000)) {
+            time.fail("node %d may still not lead after two minutes".formatted(machine.id));
+        }
     }
 
     /** The id of the metadata leader, or 0 if there is none. */

@@ -68,14 +68,16 @@ final class LeaderBalanceSimulationTest {
                     time.runFor(5_000);
                     assertThat(shares(cluster, "orders")).containsExactly(3, 3, 0);
                     cluster.machine(3).start();
-                    time.runFor(Script.ABSENCE_MILLIS + SETTLE_MILLIS);
+                    cluster.awaitMayLead(cluster.machine(3));
+                    time.runFor(SETTLE_MILLIS);
                     assertThat(shares(cluster, "orders")).containsExactly(2, 2, 2);
 
                     cluster.machine(2).shutDown();
                     time.runFor(5_000);
                     assertThat(shares(cluster, "orders")).containsExactly(3, 0, 3);
                     cluster.machine(2).start();
-                    time.runFor(Script.ABSENCE_MILLIS + SETTLE_MILLIS);
+                    cluster.awaitMayLead(cluster.machine(2));
+                    time.runFor(SETTLE_MILLIS);
                     assertThat(shares(cluster, "orders")).containsExactly(2, 2, 2);
                     assertThat(cluster.consensus.state().featureLevel())
                             .isLessThan(FeatureLevel.OPERATIONS);

@@ -46,6 +46,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -512,6 +513,26 @@ final class Node {
 
     WriteGate gate() {
         return gate;
+    }
+
+    /** Asks for a drain, which leaves the node's open segments where they are. */
+    void requestDrain() {
+        process.run(() -> plane().membership().drain().request());
+    }
+
+    /** Drains the node and hands its partitions over, as an operator does. */
+    void drain() {
+        process.run(this::drainOnThisThread);
+    }
+
+    /** Completes when the partitions have been handed over. */
+    CompletionStage<Void> drainOnThisThread() {
+        var parts = plane().membership();
+        return parts.drain().request().thenCompose(drained -> parts.transfer().begin());
+    }
+
+    void undoDrain() {
+        process.run(() -> plane().membership().drain().undo());
     }
 
     SegmentStore store() {

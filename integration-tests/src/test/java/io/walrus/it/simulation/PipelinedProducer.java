@@ -213,13 +213,12 @@ final class PipelinedProducer {
         var unused = partition.records.roll();
         writeFor(100);
         Node node = clients.cluster.leaderOf(partition.records.topic).running().orElseThrow();
-        var parts = node.plane().membership();
         // The leader is far away, so that a batch for the next one can overtake.
         clients.cluster.network.impair(Network.CLIENTS, node.id(), new Network.Fault.Slow(120));
-        node.process().run(() -> parts.drain().request().thenRun(parts.transfer()::begin));
+        node.drain();
         writeFor(400);
         clients.cluster.network.repair(Network.CLIENTS, node.id());
-        node.process().run(() -> parts.drain().undo());
+        node.undoDrain();
         finish();
     }
 

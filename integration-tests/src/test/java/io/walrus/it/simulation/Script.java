@@ -28,9 +28,6 @@ final class Script {
 
     static final String TOPIC = "orders";
 
-    /** How long a node that has crashed or lost its lease is given no partitions. */
-    static final int ABSENCE_MILLIS = 30_000;
-
     private final Timeline time;
     final Cluster cluster;
     final Clients clients;

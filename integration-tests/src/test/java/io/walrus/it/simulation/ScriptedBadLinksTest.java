@@ -92,7 +92,7 @@ final class ScriptedBadLinksTest {
         script.cluster.network.heal();
         assertThat(time.runUntil(() -> isWell(script), 60_000)).isTrue();
         NodeHealthCheck.awaitHealthy(script.cluster);
-        time.runFor(Script.ABSENCE_MILLIS);
+        script.cluster.awaitMayLead(script.cluster.machine(sick));
         rollTo(script, sick);
     }
 

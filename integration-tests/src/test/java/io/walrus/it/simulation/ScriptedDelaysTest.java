@@ -74,7 +74,7 @@ final class ScriptedDelaysTest {
         wrong.setClockError(errorMillis);
         wrong.start();
         new Convergence(script.cluster).await();
-        time.runFor(Script.ABSENCE_MILLIS);
+        script.cluster.awaitMayLead(wrong);
         String state = script.cluster.lostWrites.stateTopicOf(TOPIC, GROUP);
         for (int rolls = 0; !script.cluster.leaderOf(state).equals(wrong) || rolls == 0; rolls++) {
             assertThat(rolls).as("the rollovers until node 1 coordinates").isLessThan(10);

@@ -121,11 +121,7 @@ final class ScriptedKafkaMovesTest {
                                                                 .membership()
                                                                 .transfer()
                                                                 .begin()));
-        return script.clients
-                .sleep(1_000)
-                .onSuccess(
-                        slept ->
-                                node.process().run(() -> node.plane().membership().drain().undo()));
+        return script.clients.sleep(1_000).onSuccess(slept -> node.undoDrain());
     }
 
     @Test

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -64,10 +63,10 @@ final class ScriptedKafkaOrderTest {
                     List<PipelinedProducer> producers = start(script, library);
                     for (int id = 1; id <= 3; id++) {
                         int drained = id;
-                        drain(script, drained);
+                        node(script, drained).drain();
                         time.runFor(1_500);
                         assertThat(partitions).noneMatch(one -> leaderOf(one) == drained);
-                        undoDrain(script, drained);
+                        node(script, drained).undoDrain();
                         time.runFor(4_000);
                         // Otherwise, the second round may pin every partition for ten minutes.
                         producers.forEach(PipelinedProducer::closeUnusedConnections);
@@ -127,7 +126,7 @@ final class ScriptedKafkaOrderTest {
                     producer.turnTo(second);
                     producer.sendBursts(1);
                     time.runFor(30);
-                    drain(script, second);
+                    node(script, second).drain();
                     time.runFor(150);
                     assertThat(leader()).isNotIn(first, second);
                     producer.finish();
@@ -145,7 +144,7 @@ final class ScriptedKafkaOrderTest {
                     int first = drainLeader(script);
                     int second = leader();
                     script.clients.await(partitions.get(0).records.appendUnnumbered());
-                    drain(script, second);
+                    node(script, second).drain();
                     assertThat(time.runUntil(() -> leader() != second, 1_000)).isTrue();
 
                     hearLateOf(second, first, script, producer);
@@ -160,7 +159,7 @@ final class ScriptedKafkaOrderTest {
                 (script, producer) -> {
                     int first = drainLeader(script);
                     int second = leader();
-                    undoDrain(script, first);
+                    node(script, first).undoDrain();
                     assertThat(time.runUntil(this::isEven, 15_000)).isTrue();
 
                     hearLateOf(second, first, script, producer);
@@ -174,7 +173,7 @@ final class ScriptedKafkaOrderTest {
                 Setup.Rebalancing.OFF,
                 (script, producer) -> {
                     int first = drainLeader(script);
-                    undoDrain(script, first);
+                    node(script, first).undoDrain();
                     int previous = leader();
                     for (int round = 0; round < 3 && leader() != first; round++) {
                         previous = leader();
@@ -198,7 +197,7 @@ final class ScriptedKafkaOrderTest {
                     int second = (first + 1) % 3 + 1;
                     move(script, partitions.get(0), second);
                     script.clients.await(partitions.get(0).records.appendUnnumbered());
-                    drain(script, second);
+                    node(script, second).drain();
                     assertThat(time.runUntil(() -> leader() != second, 1_000)).isTrue();
 
                     hearLateOf(second, first, script, producer);
@@ -218,11 +217,11 @@ final class ScriptedKafkaOrderTest {
                             one -> firstLeaders.put(connect(script, one), leaderOf(one)));
                     int first = drainLeader(script);
                     int untouched = 1 + 2 + 3 - first - leader();
-                    undoDrain(script, first);
+                    node(script, first).undoDrain();
                     assertThat(time.runUntil(this::isEven, 15_000)).isTrue();
-                    drain(script, untouched);
+                    node(script, untouched).drain();
                     time.runFor(1_000);
-                    undoDrain(script, untouched);
+                    node(script, untouched).undoDrain();
 
                     for (int minute = 0; minute < 10; minute++) {
                         assertThat(isEven()).isFalse();
@@ -296,7 +295,7 @@ final class ScriptedKafkaOrderTest {
                     var ready = new CompletableFuture<Boolean>();
                     Runnable stop =
                             () ->
-                                    drain(node)
+                                    node.drainOnThisThread()
                                             .thenCompose(
                                                     moved -> partition.ports.dismissProducers(node))
                                             .thenRun(() -> ready.complete(true));
@@ -328,10 +327,10 @@ final class ScriptedKafkaOrderTest {
                     Node node = node(script, leader());
                     int other = node.id() % 3 + 1;
 
-                    node.process().run(() -> node.plane().membership().drain().request());
+                    node.requestDrain();
                     time.runFor(1_000);
                     assertThat(brokersAt(other, partition)).contains(node.id());
-                    drain(script, node.id());
+                    node.drain();
                     time.runFor(1_000);
                     assertThat(leader()).isNotEqualTo(node.id());
                     assertThat(brokersAt(other, partition)).contains(node.id());
@@ -416,25 +415,10 @@ final class ScriptedKafkaOrderTest {
     /** Drains the first partition's leader, and returns its id. */
     private int drainLeader(Script script) {
         int former = leader();
-        drain(script, former);
+        node(script, former).drain();
         time.runFor(1_000);
         assertThat(leader()).isNotEqualTo(former);
         return former;
-    }
-
-    private static void drain(Script script, int nodeId) {
-        Node node = node(script, nodeId);
-        node.process().run(() -> drain(node));
-    }
-
-    private static CompletionStage<Void> drain(Node node) {
-        var parts = node.plane().membership();
-        return parts.drain().request().thenCompose(drained -> parts.transfer().begin());
-    }
-
-    private static void undoDrain(Script script, int nodeId) {
-        Node node = node(script, nodeId);
-        node.process().run(() -> node.plane().membership().drain().undo());
     }
 
     private static void slow(Script script, int from, int to, int millis) {

@@ -42,7 +42,8 @@ final class ScriptedRetentionTest {
                     wrong.kill();
                     wrong.setClockError(error);
                     wrong.start();
-                    time.runFor(Script.ABSENCE_MILLIS + 5_000);
+                    time.runFor(5_000);
+                    script.cluster.awaitMayLead(wrong);
                     keep(script, new Retention(AGE, 0, 0, false));
                     var written = new ArrayList<String>();
                     long start =
@@ -142,8 +143,7 @@ final class ScriptedRetentionTest {
                     Machine late = replicas.get(1);
                     script.append(List.of("old"));
                     // After a crash, it would not lead until its copy is repaired.
-                    Node leaving = late.running().orElseThrow();
-                    leaving.process().run(() -> leaving.plane().membership().drain().request());
+                    late.running().orElseThrow().requestDrain();
                     time.runFor(2_000);
                     late.shutDown();
                     time.runFor(AGE);

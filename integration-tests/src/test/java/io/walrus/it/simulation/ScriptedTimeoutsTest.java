@@ -34,12 +34,11 @@ final class ScriptedTimeoutsTest {
         Machine stopping = script.replicas().get(0);
         Node node = stopping.running().orElseThrow();
         node.setDiskHangs(true);
-        var membership = node.plane().membership();
-        membership.drain().request().thenRun(membership.transfer()::begin);
+        node.drain();
         time.runFor(200);
         assertThat(DiskFaults.ledBy(script.cluster, stopping)).isNotEmpty();
 
-        membership.transfer().hurry();
+        node.plane().membership().transfer().hurry();
         time.runFor(200);
 
         assertThat(DiskFaults.ledBy(script.cluster, stopping)).isEmpty();
@@ -86,7 +85,7 @@ final class ScriptedTimeoutsTest {
         create(script, 300);
         Machine slow = script.cluster.machine(2);
         var membership = slow.running().orElseThrow().plane().membership();
-        membership.drain().request();
+        slow.running().orElseThrow().requestDrain();
         time.runFor(200);
         var proposals = new AtomicInteger();
         script.cluster.consensus.proposer =

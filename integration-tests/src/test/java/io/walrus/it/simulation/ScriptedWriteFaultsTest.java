@@ -346,13 +346,13 @@ final class ScriptedWriteFaultsTest {
                     Machine sick = script.replicas().get(0);
                     inject(script, sick, WriteFault.DISK_FULL);
                     time.runFor(HANDOVER_MILLIS);
-                    nodeOf(sick).plane().membership().drain().request();
+                    nodeOf(sick).requestDrain();
 
                     DiskFaults.repair(sick);
                     time.runFor(HANDOVER_MILLIS);
                     assertThat(state(script).draining()).containsExactly(sick.id);
 
-                    nodeOf(sick).plane().membership().drain().undo();
+                    nodeOf(sick).undoDrain();
                     time.runFor(1_000);
                     assertThat(state(script).draining()).isEmpty();
                 });
@@ -367,7 +367,7 @@ final class ScriptedWriteFaultsTest {
                     inject(script, sick, WriteFault.DISK_FULL);
                     time.runFor(HANDOVER_MILLIS);
 
-                    nodeOf(sick).plane().membership().drain().undo();
+                    nodeOf(sick).undoDrain();
                     time.runFor(1_000);
 
                     assertThat(state(script).draining()).containsExactly(sick.id);
