@@ -49,9 +49,6 @@ final class DrainPolicy {
     /** Only new work can show whether such a node has recovered, and clients pay for the trial. */
     private static final long UNPROVEN_WAIT_MILLIS_MIN = 150_000;
 
-    /** A write fault hides a sickness, which takes several seconds to be found again. */
-    private static final long HIDDEN_WAIT_MILLIS_MIN = 15_000;
-
     private static final long WAIT_MILLIS_MAX = 1_800_000;
     private static final long WRITE_FAULT_WAIT_MILLIS_MAX = 60_000;
 
@@ -108,7 +105,6 @@ final class DrainPolicy {
     private long sinceMillis;
     private Optional<Finding> finding = Optional.empty();
     private boolean hadFault;
-    private boolean wasSick;
     private boolean mayBeCausedByWork;
 
     /** The backlog of a narrow link delays probes long after the work has left. */
@@ -169,7 +165,6 @@ final class DrainPolicy {
         }
         finding = facts.symptoms().finding();
         hadFault = facts.fault().isPresent();
-        wasSick = finding.isPresent();
         mayBeCausedByWork = facts.symptoms().hasLoad() && finding.isPresent();
         mayHaveBacklog = facts.symptoms().isThrottled() && has(Sickness.LINK_SLOW);
         long waitMax = finding.isPresent() ? WAIT_MILLIS_MAX : WRITE_FAULT_WAIT_MILLIS_MAX;
@@ -182,18 +177,19 @@ final class DrainPolicy {
     private State whileDrained(Facts facts, long now) {
         boolean isSick = facts.symptoms().finding().isPresent();
         boolean hasFault = facts.fault().isPresent();
-        finding = isSick || hasFault ? facts.symptoms().finding() : finding;
+        // A write fault hides a sickness, but does not end it.
+        finding = isSick ? facts.symptoms().finding() : finding;
         hadFault |= hasFault;
-        wasSick |= isSick;
         boolean outlastsWork = isSick && !mayHaveBacklog && now - sinceMillis >= BRIEF_MILLIS;
         mayBeCausedByWork &= !hasFault && !outlastsWork && !has(Sickness.LINK_BROKEN);
         recovered.update(!isSick && !hasFault && (facts.hasRoom() || !hadFault), now);
         boolean isNeeded =
-                finding.isPresent() ? !facts.symptoms().isReplaceable() : facts.lacksSuccessors();
+                finding.isPresent() && !hasFault
+                        ? !facts.symptoms().isReplaceable()
+                        : facts.lacksSuccessors();
         needed.update(isNeeded && !isSick, now);
         long wait = Math.max(waitMillis, mayBeCausedByWork ? UNPROVEN_WAIT_MILLIS_MIN : 0);
-        boolean mayBeHidden = wasSick && finding.isEmpty();
-        if (recovered.hasLasted(Math.max(wait, mayBeHidden ? HIDDEN_WAIT_MILLIS_MIN : 0), now)) {
+        if (recovered.hasLasted(wait, now)) {
             waitMillis = wait;
             relapseUntilMillis = now + RELAPSE_MILLIS;
             leadersMax = 1;

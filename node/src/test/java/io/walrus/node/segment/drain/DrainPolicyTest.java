@@ -93,11 +93,13 @@ final class DrainPolicyTest {
     }
 
     @Test
-    void sickNodeWhoseDiskHasHungWaitsUntilItCanBeJudgedAgain() {
+    void writeFaultDoesNotEndASicknessOrSpareTheProbation() {
         secondsUntil(true, SICK);
         assertThat(secondsUntil(false, faulty(Optional.of(WriteFault.DISK_HANGS), 2))).isEmpty();
 
-        assertThat(secondsUntil(false, WELL)).contains(15);
+        assertThat(policy.finding()).isEqualTo(SICK.symptoms().finding());
+        assertThat(secondsUntil(false, WELL)).contains(3);
+        assertThat(policy.state()).isEqualTo(State.PROBATION);
     }
 
     @Test
