@@ -21,6 +21,8 @@ final class Overload {
         /** Many requests carry few bytes. */
         POLLERS_FILL_PROCESSOR,
         READERS_FILL_NETWORK,
+        /** Their node forwards the reads to the leader, so two nodes are busy. */
+        READERS_FILL_TWO_LINKS,
         READERS_FILL_DISK
     }
 
@@ -68,6 +70,7 @@ final class Overload {
         Machine busy = cluster.machine(nodeId);
         switch (kind) {
             case READERS_FILL_NETWORK -> startReaders(busy, 32_000);
+            case READERS_FILL_TWO_LINKS -> startReaders(nextAfter(busy), 32_000);
             case READERS_FILL_DISK -> startReaders(busy, 128_000);
             case POLLERS_FILL_PROCESSOR -> startPollers(busy);
             default -> start(APPENDS_IN_FLIGHT, this::keepAppending);
@@ -88,6 +91,10 @@ final class Overload {
         }
     }
 
+    private Machine nextAfter(Machine machine) {
+        return cluster.machine(machine.id % cluster.machines.size() + 1);
+    }
+
     private void forgetRamp() {
         served = 0;
         requests = 0;
@@ -104,7 +111,7 @@ final class Overload {
 
     private void limit(Kind kind, Machine machine) {
         switch (kind) {
-            case PRODUCER_FILLS_NETWORK, READERS_FILL_NETWORK ->
+            case PRODUCER_FILLS_NETWORK, READERS_FILL_NETWORK, READERS_FILL_TWO_LINKS ->
                     cluster.network.limitSending(machine.id, LINK_BYTES_PER_SECOND);
             case PRODUCER_FILLS_DISK, READERS_FILL_DISK -> machine.limitDisk(DISK_BYTES_PER_SECOND);
             case PRODUCER_FILLS_PROCESSOR -> machine.limitProcessor(PROCESSOR);

@@ -6,6 +6,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.WalrusClientException;
+import io.walrus.internal.wire.EncodedEntries;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.task.Scheduler;
@@ -59,6 +60,7 @@ public final class PeerLinks {
     private final int recordBytesMax;
     private final Map<Peer, CircuitBreaker> breakers = new ConcurrentHashMap<>();
     private final LongAdder forwardedEntries = new LongAdder();
+    private final LongAdder forwardedBytes = new LongAdder();
     private final LongAdder forwardedQuestions = new LongAdder();
     private volatile List<Context> loops = List.of();
     private volatile Supplier<Set<Integer>> liveNodes = Set::of;
@@ -123,7 +125,9 @@ public final class PeerLinks {
     /** Likewise, where the verb does not determine the lane. */
     public CompletionStage<Reply> ask(NodeMetadata node, Command.OnTopic command, Lane lane) {
         forwardedQuestions.increment();
-        return orError(send(pool.forRequests(node, command.topic(), lane), command));
+        return orError(
+                send(pool.forRequests(node, command.topic(), lane), command)
+                        .onSuccess(this::countForwarded));
     }
 
     /**
@@ -141,6 +145,7 @@ public final class PeerLinks {
         forwardedQuestions.increment();
         Future<Reply> answer =
                 send(pool.forRequests(node, command.topic(), Lane.of(command)), command)
+                        .onSuccess(this::countForwarded)
                         .onSuccess(reply -> breaker.answered())
                         .onComplete(ended -> breaker.ended());
         if (isTrial) {
@@ -435,6 +440,19 @@ public final class PeerLinks {
     /** Entries sent on to other nodes so far. */
     public long forwardedEntries() {
         return forwardedEntries.sum();
+    }
+
+    /** Counts the bytes of an append or a reply that only passes through this node. */
+    public void countForwarded(long bytes) {
+        forwardedBytes.add(bytes);
+    }
+
+    private void countForwarded(Reply reply) {
+        countForwarded(EncodedEntries.bytesOf(EncodedEntries.entriesOf(reply)));
+    }
+
+    public long forwardedBytes() {
+        return forwardedBytes.sum();
     }
 
     /** Requests other than appends sent on to other nodes so far. */

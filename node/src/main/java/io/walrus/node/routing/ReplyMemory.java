@@ -44,7 +44,7 @@ public final class ReplyMemory {
         if (reply instanceof Reply.Json json) {
             return json.text().length();
         }
-        List<Buffer> entries = entriesOf(reply);
+        List<Buffer> entries = EncodedEntries.entriesOf(reply);
         return (long) ENTRY_OVERHEAD_BYTES * entries.size() + EncodedEntries.bytesOf(entries);
     }
 
@@ -110,17 +110,6 @@ public final class ReplyMemory {
         return Fraction.FULL_REPLIES.of(budget) - budget.usedBytes();
     }
 
-    public static List<Buffer> entriesOf(Reply reply) {
-        if (reply instanceof Reply.Batch batch) {
-            return batch.entries();
-        } else if (reply instanceof Reply.Entries entries) {
-            return entries.entries();
-        } else if (reply instanceof Reply.OkPayload one) {
-            return List.of(one.payload());
-        }
-        return reply instanceof Reply.Fetched one ? List.of(one.payload()) : List.of();
-    }
-
     /** Passes the reply on, and then releases the memory that was reserved for it. */
     private final class Attempt implements Answer {
 
@@ -154,7 +143,7 @@ public final class ReplyMemory {
         @Override
         public void accept(Reply reply) {
             // Only the first entry can exceed the byte limit; GETM puts a count before it.
-            List<Buffer> entries = entriesOf(reply);
+            List<Buffer> entries = EncodedEntries.entriesOf(reply);
             long largest = 0;
             for (int i = 0; i < Math.min(2, entries.size()); i++) {
                 largest = Math.max(largest, EncodedEntries.lengthAt(entries, i));

@@ -37,6 +37,7 @@ final class AppendLinks {
             Consumer<ForwardedAppend> whenDone) {
         boolean isEnlisting = request.transaction() instanceof InTransaction.Sent;
         Lane lane = isEnlisting ? Lane.ENLISTING : Lane.PARTITION;
+        peers.countForwarded(request.bytes());
         if (request.payloads() instanceof BatchPayloads whole && !request.isConditional()) {
             var batch = pinned(segment, request, appendOf(segment, request, whole.encoded()));
             peers.forwardBatch(node, lane, batch, request.count(), whenDone);

@@ -118,7 +118,14 @@ final class Diagnosis {
         } else if (!own.isEmpty() && !self.has(Flag.CANNOT_WRITE)) {
             found = before;
         }
-        return found.filter(one -> isClearlyWorst(one.sickness(), wasSick));
+        return found.filter(one -> isClearlyWorst(one.sickness(), wasSick)).map(this::withCause);
+    }
+
+    /** A process that hardly runs answers no probe in time, although its links are intact. */
+    private Finding withCause(Finding found) {
+        return found.sickness() == Sickness.LINK_BROKEN && isPausing(self)
+                ? new Finding(Sickness.PROCESS_SLOW, found.detail(), false)
+                : found;
     }
 
     /** Whether a majority serves promptly without this node. */

@@ -297,7 +297,11 @@ public final class NodeMonitor implements MaintainedPart {
                         || links.values().stream().anyMatch(one -> one.wasJustLate(now));
         long read = store.replicas().servedBytes();
         network.update(
-                confirmedBytes.sum() + read, peersRate(Work::sentRate, 0.5), isCalm, isLate, now);
+                confirmedBytes.sum() + peers.forwardedBytes() + read,
+                peersRate(Work::sentRate, 0.5),
+                isCalm,
+                isLate,
+                now);
         disk.update(
                 store.appendedBytes() + read, peersRate(Work::diskRate, 1), isCalm, isLate, now);
         reads.update(
@@ -323,15 +327,7 @@ public final class NodeMonitor implements MaintainedPart {
     }
 
     private long peersRate(ToLongFunction<Work> rate, double quantile) {
-        long[] rates =
-                current.values().stream()
-                        .filter(report -> report.node() != self.nodeId())
-                        .map(Report::measured)
-                        .mapToLong(rate)
-                        .sorted()
-                        .toArray();
-        int rank = Math.min(rates.length - 1, (int) (rates.length * quantile));
-        return rank < 0 ? 0 : rates[rank];
+        return Reports.peersRate(self.nodeId(), current, rate, quantile);
     }
 
     private boolean isExcusedBy(Load load, long now) {

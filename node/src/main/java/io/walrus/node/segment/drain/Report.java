@@ -56,7 +56,8 @@ record Report(
     /**
      * @param faults the kinds other than probes that are not good
      * @param syncMillis empty if its disk is idle
-     * @param sentRate the bytes per second that its followers confirm and its readers get
+     * @param sentRate the bytes per second that its followers confirm, its readers get, and it
+     *     forwards
      * @param diskRate the bytes per second that it writes and reads
      * @param readRate its reads, each of which counts as a kilobyte, since even one that finds
      *     nothing needs the processor

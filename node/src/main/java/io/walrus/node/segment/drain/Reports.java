@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 
 /**
  * The latest report of each node. Reports about trouble are relayed, so the two ends of a broken
@@ -59,6 +60,29 @@ final class Reports {
                 .filter(heard -> nowMillis - heard.atMillis() < CURRENT_MILLIS)
                 .forEach(heard -> current.put(heard.report().node(), heard.report()));
         return current;
+    }
+
+    /**
+     * Returns the rate with which a node compares its own. A peer that is overloaded too does not
+     * show what a node can carry, so it is left out. If all are, the lowest rate counts.
+     */
+    static long peersRate(
+            int self,
+            Map<Integer, Report> current,
+            ToLongFunction<Report.Work> rate,
+            double quantile) {
+        List<Report> peers =
+                current.values().stream()
+                        .filter(one -> one.node() != self)
+                        .sorted(Comparator.comparingLong(one -> rate.applyAsLong(one.measured())))
+                        .toList();
+        List<Report> calm = peers.stream().filter(one -> !one.has(Report.Flag.BUSY)).toList();
+        return calm.stream()
+                .skip(Math.max(0, Math.min(calm.size() - 1, (int) (calm.size() * quantile))))
+                .findFirst()
+                .or(() -> peers.stream().findFirst())
+                .map(one -> rate.applyAsLong(one.measured()))
+                .orElse(0L);
     }
 
     /** Relays the nodes that are not healthy, and both ends of each bad link to a running node. */

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Which nodes are blamed for a given set of delays. */
@@ -116,6 +117,29 @@ final class DiagnosisTest {
         link(2, 1, Grade.SLOW);
         link(3, 1, Grade.SLOW);
         assertThat(findingOf(1).map(one -> one.sickness().label())).contains("process_slow");
+    }
+
+    @Test
+    void starvedProcessIsNotTakenForABrokenLink() {
+        link(2, 1, Grade.BROKEN);
+        link(3, 1, Grade.BROKEN);
+        assertThat(findingOf(1).map(one -> one.sickness().label())).contains("link_broken");
+        late(1, 1, Report.Kind.PAUSES);
+        assertThat(findingOf(1).map(one -> one.sickness().label())).contains("process_slow");
+    }
+
+    @Test
+    void loadIsComparedWithThePeersThatAreNotOverloaded() {
+        reports.put(1, reportOf(1, 1, 700_000));
+        reports.put(2, reportOf(2, 1, 10_000));
+        reports.put(3, reportOf(3, 1, 400_000));
+        LongSupplier rate = () -> Reports.peersRate(3, reports, Report.Work::sentRate, 0.5);
+
+        assertThat(rate.getAsLong()).isEqualTo(700_000);
+        flag(1, Flag.BUSY);
+        assertThat(rate.getAsLong()).isEqualTo(10_000);
+        flag(2, Flag.BUSY);
+        assertThat(rate.getAsLong()).isEqualTo(10_000);
     }
 
     @Test
