@@ -23,7 +23,8 @@ public final class NetworkNamespace {
             String property,
             Class<?> main,
             List<String> arguments,
-            PrintStream progress)
+            PrintStream progress,
+            String... jvmOptions)
             throws IOException, InterruptedException {
         try {
             Programs.run(inNamespace(setup, List.of("true")));
@@ -36,6 +37,7 @@ public final class NetworkNamespace {
             return 1;
         }
         List<String> java = Machine.javaCommand(property + "=true", main, arguments);
+        java.addAll(1, List.of(jvmOptions));
         return new ProcessBuilder(inNamespace(setup, java)).inheritIO().start().waitFor();
     }
 

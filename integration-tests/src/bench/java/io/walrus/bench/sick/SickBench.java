@@ -73,7 +73,8 @@ public final class SickBench {
             NatsCluster.binary();
         }
         Machine.warnIfBusy(progress);
-        return NetworkNamespace.run("", INSIDE, EngineBench.class, List.of(args), progress);
+        // Compiling the clients with C2 would take half a core from the servers for minutes.
+        return NetworkNamespace.run("", INSIDE, EngineBench.class, List.of(args), progress, "-XX:TieredStopAtLevel=1");
     }
 
     private int measure(PrintStream out) throws Exception {

@@ -253,9 +253,11 @@ final class ReplicaWriter {
     private void requireSame(long offset, List<ByteBuffer> entries) {
         long readableEnd =
                 offset < end() ? Math.min(wal.endOffset(stream), offset + entries.size()) : 0;
+        // After a timeout, a leader repeats thousands of small writes.
+        int bytes = (int) Math.min(COMPARED_BYTES, Math.max(1, QueuedAppend.bytesOf(entries)));
         long at = offset;
         while (at < readableEnd) {
-            for (Entry stored : wal.readAt(stream, at, COMPARED_BYTES)) {
+            for (Entry stored : wal.readAt(stream, at, bytes)) {
                 if (at < readableEnd
                         && !stored.payload().equals(entries.get((int) (at - offset)))) {
                     isFenced = true;
