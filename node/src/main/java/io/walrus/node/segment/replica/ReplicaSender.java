@@ -22,11 +22,16 @@ import java.util.function.LongConsumer;
  * share one budget. Each may always have one write in flight, and otherwise no more than the budget
  * has left, so that a replica that hangs does not stop the others.
  *
+ * <p>After a request without a reply, a sender starts slowly, as TCP does: its window is small, and
+ * grows by what the replica confirms. A replica that cannot keep up is therefore not sent its whole
+ * backlog after each timeout.
+ *
  * <p>Any thread; the lock guards what was sent and is not held while the log is read.
  */
 final class ReplicaSender {
 
     private static final int IN_FLIGHT_BYTES_MAX = 16 << 20;
+    private static final int WINDOW_BYTES_MIN = 64 << 10;
 
     private static final int READ_BYTES = 1 << 20;
     private static final long RETRY_MILLIS_MIN = 20;
@@ -73,6 +78,7 @@ final class ReplicaSender {
     private long lastWrite;
 
     private long inFlightBytes;
+    private long windowBytes = IN_FLIGHT_BYTES_MAX;
     private boolean isBehind;
     private boolean isReading;
     private boolean isPausing;
@@ -155,7 +161,7 @@ final class ReplicaSender {
     }
 
     private long inFlightBytesMax() {
-        return Math.max(0, Math.min(IN_FLIGHT_BYTES_MAX, budget.freeBytes()));
+        return Math.max(0, Math.min(windowBytes, budget.freeBytes()));
     }
 
     /** Under the lock, which keeps the order. */
@@ -211,6 +217,7 @@ final class ReplicaSender {
                 confirmed = to;
                 progressNanos = scheduler.nanoTime();
                 pauseMillis = RETRY_MILLIS_MIN;
+                windowBytes = Math.min(IN_FLIGHT_BYTES_MAX, windowBytes + bytes);
                 if (confirmed >= targetEnd) {
                     caughtUpNanos = targetNanos;
                     targetNanos = progressNanos;
@@ -218,6 +225,7 @@ final class ReplicaSender {
                 }
             }
             if (!isConfirmed && sentAt == attempt && !isClosed) {
+                windowBytes = result == null ? WINDOW_BYTES_MIN : windowBytes;
                 sendAgainFrom(Math.min(has < 0 ? from : has, confirmed));
             }
         }
@@ -255,6 +263,7 @@ final class ReplicaSender {
     /** Sends what the replica lacks from the leader's log. */
     void catchUp() {
         long from;
+        int bytesMax;
         synchronized (this) {
             if (!isBehind || isReading || isPausing || isClosed) {
                 return;
@@ -268,8 +277,9 @@ final class ReplicaSender {
             }
             isReading = true;
             from = next;
+            bytesMax = (int) Math.min(READ_BYTES, windowBytes);
         }
-        line.read(from, READ_BYTES)
+        line.read(from, bytesMax)
                 .whenComplete(
                         (entries, failure) -> {
                             if (failure != null) {

@@ -96,6 +96,28 @@ final class ReplicaSenderTest {
     }
 
     @Test
+    void backlogIsSentAgainOnlyAsFastAsTheReplicaConfirmsIt() {
+        isDown = true;
+        for (int i = 0; i < 1_000; i++) {
+            var entry = Buffer.buffer(new byte[8 << 10]);
+            log.add(entry);
+            sender.written(i, List.of(entry), entry.length());
+        }
+        deliver();
+        scheduler.advance(500);
+        assertThat(budget.usedBytes()).as("in flight after a timeout").isEqualTo(64 << 10);
+
+        isDown = false;
+        network.remove().run();
+        assertThat(budget.usedBytes())
+                .as("in flight after one reply")
+                .isBetween(65L << 10, 256L << 10);
+
+        settle();
+        assertThat(replica).isEqualTo(log);
+    }
+
+    @Test
     void rewindRefillsAShortenedReplicaEvenIfARequestIsLost() {
         assertThat(sender.rewind()).as("before the first write").isFalse();
         write(3);
@@ -264,7 +286,8 @@ final class ReplicaSenderTest {
 
         @Override
         public CompletionStage<List<Buffer>> read(long offset, int bytesMax) {
-            int to = (int) Math.min(log.size(), offset + 10);
+            int count = Math.min(10, Math.max(1, bytesMax / log.get(log.size() - 1).length()));
+            int to = (int) Math.min(log.size(), offset + count);
             return CompletableFuture.completedStage(List.copyOf(log.subList((int) offset, to)));
         }
     }
