@@ -139,10 +139,18 @@ final class Clients {
         return future.result();
     }
 
-    /** Repeats a request until it is answered without an error. */
+    /**
+     * Repeats a request until it is answered without an error, or until a deletion with an unknown
+     * outcome turns out to have happened.
+     */
     Reply insist(Command command) {
         Reply reply = await(connect().send(command));
-        for (int tries = 0; reply instanceof Reply.Err; tries++) {
+        boolean mayBeDeleted = false;
+        for (int tries = 0; reply instanceof Reply.Err err; tries++) {
+            if (mayBeDeleted && err.code() == ErrorCode.NO_TOPIC) {
+                return Reply.ok();
+            }
+            mayBeDeleted |= command instanceof Command.Delete && err.code().mayHaveHappened();
             if (tries == 20) {
                 throw new AssertionError(command + " keeps failing: " + reply);
             }
