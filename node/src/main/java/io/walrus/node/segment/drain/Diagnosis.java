@@ -254,7 +254,10 @@ final class Diagnosis {
             case LINK_SLOW, PROCESS_SLOW ->
                     leavesMajority(
                             link -> link.grade().isAtLeast(tooBad),
-                            peer -> isPausing(peer) || peer.has(Flag.SLOW_SYNCS));
+                            peer ->
+                                    isPausing(peer)
+                                            || peer.has(Flag.SLOW_SYNCS)
+                                            || (!wasSick && isAtItsLimit(peer)));
         };
     }
 
@@ -296,6 +299,11 @@ final class Diagnosis {
 
     private static boolean isPausing(Report report) {
         return report.gradeOf(Kind.PAUSES) == Grade.SLOW;
+    }
+
+    /** If the work moves from node to node, each one's links recover for a moment. */
+    private static boolean isAtItsLimit(Report report) {
+        return report.has(Flag.BUSY) && report.gradeOf(Kind.PAUSES) != Grade.GOOD;
     }
 
     /** An idle disk counts as fast, since a large cluster may have only a few busy ones. */

@@ -288,12 +288,16 @@ public final class NodeMonitor implements MaintainedPart {
     private Work measureWork(Optional<WriteFault> fault, long now) {
         Optional<Long> typical = store.syncTimes().typicalMillis();
         syncMillis = typical.orElse(0L).intValue();
+        // A node whose own timers are late may find all replies prompt.
+        boolean isPausing = pauses.grade(now) != Grade.GOOD;
         boolean isCalm =
-                syncMillis < SyncTimes.SLOW_MILLIS / 2
+                !isPausing
+                        && syncMillis < SyncTimes.SLOW_MILLIS / 2
                         && !syncs.wasJustStrained(now)
                         && links.values().stream().noneMatch(link -> link.wasJustStrained(now));
         boolean isLate =
-                syncs.wasJustLate(now)
+                isPausing
+                        || syncs.wasJustLate(now)
                         || links.values().stream().anyMatch(one -> one.wasJustLate(now));
         long read = store.replicas().servedBytes();
         network.update(

@@ -60,6 +60,16 @@ final class DiagnosisTest {
     }
 
     @Test
+    void overloadedPeerThatFallsBehindIsNoBetter() {
+        link(3, 2, Grade.SLOW);
+        link(3, 1, Grade.SLOW);
+        flag(2, Flag.BUSY);
+        assertThat(sickAmong(3)).containsExactly(3);
+        report(2).measured().faults().add(new Report.Fault(2, Report.Kind.PAUSES, Grade.DOUBTFUL));
+        assertThat(sickAmong(3)).isEmpty();
+    }
+
+    @Test
     void lastingPausesShortenTheVerdictUnlessAPeerPausesToo() {
         late(1, 1, Report.Kind.PAUSES);
         link(2, 1, Grade.DOUBTFUL);
