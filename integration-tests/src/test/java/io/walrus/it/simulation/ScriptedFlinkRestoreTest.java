@@ -89,6 +89,23 @@ final class ScriptedFlinkRestoreTest {
     }
 
     @Test
+    void forgottenCommitIsNotRefusedAfterAnotherProducerHasTakenItsId() {
+        run(
+                FeatureLevel.INTEGRITY,
+                (script, ports) -> {
+                    var job = commit(script, ports, "job-0-1");
+                    script.cluster.machines.forEach(Machine::loseUnsyncedWrites);
+                    script.cluster.machines.forEach(Machine::start);
+                    time.runFor(15_000);
+                    commit(script, ports, "job-0-1");
+
+                    assertThat(job.end(true, 3)).isEqualTo(INVALID_PRODUCER_ID_MAPPING);
+                    skipMinutes(5);
+                    assertThat(job.end(true, 3)).isEqualTo(UNKNOWN_PRODUCER_ID);
+                });
+    }
+
+    @Test
     void coordinatorThatMayBeOlderIsNotAskedForItsAge() {
         run(
                 FeatureLevel.RESILIENCE,

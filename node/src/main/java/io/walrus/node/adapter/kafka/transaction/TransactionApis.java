@@ -245,11 +245,19 @@ public final class TransactionApis {
                 .thenCompose(ready -> transactions.describe(sender.id()))
                 .thenCompose(
                         reports ->
-                                reports.isEmpty()
+                                reports.isEmpty() || isIdCreatedAgain(sender, failure, reports)
                                         ? errorOfUnknownId(request, sender.id())
                                         : CompletableFuture.completedStage(
                                                 errorOfEnd(request, sender, reports)))
                 .thenApply(error -> new EndTxnResponseData().setErrorCode(error.code()));
+    }
+
+    /** The id's new producer shows nothing about the outcome of the sender's transaction. */
+    private static boolean isIdCreatedAgain(
+            TransactionalProducer sender, Throwable failure, List<TransactionReport> reports) {
+        return Refusals.of(failure).code() == ErrorCode.FORGOTTEN
+                && reports.stream()
+                        .noneMatch(one -> one.producer().producerId() == sender.producerId());
     }
 
     /**
