@@ -1,7 +1,6 @@
 package io.walrus.internal.wire;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.protocol.Reply;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -40,18 +39,6 @@ public final class EncodedEntries extends AbstractList<Buffer> implements Random
     /** Like {@link List#copyOf}, but leaves encoded entries as they are. */
     public static List<Buffer> unmodifiable(List<Buffer> entries) {
         return entries instanceof EncodedEntries ? entries : List.copyOf(entries);
-    }
-
-    /** Returns the entries that a reply carries, which may be none. */
-    public static List<Buffer> entriesOf(Reply reply) {
-        if (reply instanceof Reply.Batch batch) {
-            return batch.entries();
-        } else if (reply instanceof Reply.Entries entries) {
-            return entries.entries();
-        } else if (reply instanceof Reply.OkPayload one) {
-            return List.of(one.payload());
-        }
-        return reply instanceof Reply.Fetched one ? List.of(one.payload()) : List.of();
     }
 
     /** Returns the total length of the entries of any list. */

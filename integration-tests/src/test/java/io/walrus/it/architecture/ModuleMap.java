@@ -98,7 +98,7 @@ final class ModuleMap {
             node.storage.read       : internal internal.store metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.packed node.storage.producer node.storage.remote node.storage.write node.task protocol wal wal.file
             node.storage.keys       : metadata node.storage.engine node.storage.format node.storage.packed node.task wal
             node.storage            : internal metadata metadata.lease node.storage.copy node.storage.engine node.storage.format node.storage.keys node.storage.packed node.storage.producer node.storage.read node.storage.remote node.storage.write node.task protocol wal wal.health wal.stream
-            node.peer               : client metadata metadata.raft.transport node.task protocol report
+            node.peer               : client internal.wire metadata metadata.raft.transport node.task protocol report
             node.segment            : internal.wire metadata metadata.lease node.storage.* node.task protocol report wal
             node.segment.drain      : metadata metadata.lease node.peer node.segment node.storage.* node.task report
             node.segment.read       : internal internal.backup internal.wire metadata metadata.lease node.peer node.segment node.storage.* node.task protocol report

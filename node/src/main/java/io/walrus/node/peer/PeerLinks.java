@@ -448,7 +448,7 @@ public final class PeerLinks {
     }
 
     private void countForwarded(Reply reply) {
-        countForwarded(EncodedEntries.bytesOf(EncodedEntries.entriesOf(reply)));
+        countForwarded(EncodedEntries.bytesOf(ReplyEntries.of(reply)));
     }
 
     public long forwardedBytes() {

@@ -2,6 +2,7 @@ package io.walrus.node.routing;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.wire.EncodedEntries;
+import io.walrus.node.peer.ReplyEntries;
 import io.walrus.node.task.MemoryBudget;
 import io.walrus.node.task.MemoryPlan.Fraction;
 import io.walrus.node.task.NodeMemory;
@@ -44,7 +45,7 @@ public final class ReplyMemory {
         if (reply instanceof Reply.Json json) {
             return json.text().length();
         }
-        List<Buffer> entries = EncodedEntries.entriesOf(reply);
+        List<Buffer> entries = ReplyEntries.of(reply);
         return (long) ENTRY_OVERHEAD_BYTES * entries.size() + EncodedEntries.bytesOf(entries);
     }
 
@@ -143,7 +144,7 @@ public final class ReplyMemory {
         @Override
         public void accept(Reply reply) {
             // Only the first entry can exceed the byte limit; GETM puts a count before it.
-            List<Buffer> entries = EncodedEntries.entriesOf(reply);
+            List<Buffer> entries = ReplyEntries.of(reply);
             long largest = 0;
             for (int i = 0; i < Math.min(2, entries.size()); i++) {
                 largest = Math.max(largest, EncodedEntries.lengthAt(entries, i));

@@ -2,9 +2,9 @@ package io.walrus.node.adapter.tcp;
 
 import io.walrus.internal.KeyPage;
 import io.walrus.internal.PlacedBatch;
-import io.walrus.internal.wire.EncodedEntries;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.node.adapter.verb.NativeVerbs;
+import io.walrus.node.peer.ReplyEntries;
 import io.walrus.node.security.access.Identity;
 import io.walrus.node.security.access.QuotaAccount;
 import io.walrus.node.security.access.Quotas;
@@ -146,7 +146,7 @@ final class SessionThrottle {
     /** A filtered read costs what it has scanned, however little it returns. */
     private static long costOf(Request request, Reply reply) {
         long returned =
-                EncodedEntries.entriesOf(reply).stream()
+                ReplyEntries.of(reply).stream()
                         .mapToLong(entry -> Math.max(1, entry.length()))
                         .sum();
         boolean isFiltered = request instanceof Command command && KeyPage.isReplyTo(command);
