@@ -184,7 +184,7 @@ final class DrainPolicy {
         mayBeCausedByWork &= !hasFault && !outlastsWork && !has(Sickness.LINK_BROKEN);
         recovered.update(!isSick && !hasFault && (facts.hasRoom() || !hadFault), now);
         boolean isNeeded =
-                finding.isPresent() && !hasFault
+                (finding.isPresent() && !hasFault)
                         ? !facts.symptoms().isReplaceable()
                         : facts.lacksSuccessors();
         needed.update(isNeeded && !isSick, now);
