@@ -163,8 +163,8 @@ final class Cluster {
                                                                 .sickNodes()
                                                                 .roomOf(machine.id)
                                                                 .isEmpty());
-        if (!time.runUntil(mayLead, 120_000)) {
-            time.fail("node %d may still not lead after two minutes".formatted(machine.id));
+        if (!time.runUntil(mayLead, 35_000)) {
+            time.fail("node %d may still not lead after 35 s".formatted(machine.id));
         }
     }
 

@@ -74,8 +74,7 @@ final class ScriptedFlinkRestoreTest {
                     if (isDeleted) {
                         script.clients.insist(new Command.Delete(TopicKind.TRANSACTIONS_TOPIC));
                     } else {
-                        script.cluster.machines.forEach(Machine::loseUnsyncedWrites);
-                        script.cluster.machines.forEach(Machine::start);
+                        cutPower(script);
                     }
                     time.runFor(15_000);
                     assertThat(job.end(true, 3)).isEqualTo(INVALID_PRODUCER_ID_MAPPING);
@@ -94,8 +93,7 @@ final class ScriptedFlinkRestoreTest {
                 FeatureLevel.INTEGRITY,
                 (script, ports) -> {
                     var job = commit(script, ports, "job-0-1");
-                    script.cluster.machines.forEach(Machine::loseUnsyncedWrites);
-                    script.cluster.machines.forEach(Machine::start);
+                    cutPower(script);
                     time.runFor(15_000);
                     commit(script, ports, "job-0-1");
 
@@ -146,6 +144,11 @@ final class ScriptedFlinkRestoreTest {
         for (int i = 0; i < count; i++) {
             script.clients.insist(new TransactionCommand.Init(ids.next(), 1));
         }
+    }
+
+    private static void cutPower(Script script) {
+        script.cluster.machines.forEach(Machine::loseUnsyncedWrites);
+        script.cluster.machines.forEach(Machine::start);
     }
 
     private void restart(Script script) {

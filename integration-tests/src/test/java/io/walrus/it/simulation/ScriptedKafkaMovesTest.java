@@ -108,19 +108,7 @@ final class ScriptedKafkaMovesTest {
 
     private static Future<?> drainForAMoment(Script script) {
         Node node = script.cluster.anyMachine().running().orElseThrow();
-        node.process()
-                .run(
-                        () ->
-                                node.plane()
-                                        .membership()
-                                        .drain()
-                                        .request()
-                                        .thenRun(
-                                                () ->
-                                                        node.plane()
-                                                                .membership()
-                                                                .transfer()
-                                                                .begin()));
+        node.drain();
         return script.clients.sleep(1_000).onSuccess(slept -> node.undoDrain());
     }
 
