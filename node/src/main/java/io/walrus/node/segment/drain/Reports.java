@@ -71,18 +71,17 @@ final class Reports {
             Map<Integer, Report> current,
             ToLongFunction<Report.Work> rate,
             double quantile) {
-        List<Report> peers =
-                current.values().stream()
-                        .filter(one -> one.node() != self)
-                        .sorted(Comparator.comparingLong(one -> rate.applyAsLong(one.measured())))
-                        .toList();
-        List<Report> calm = peers.stream().filter(one -> !one.has(Report.Flag.BUSY)).toList();
-        return calm.stream()
-                .skip(Math.max(0, Math.min(calm.size() - 1, (int) (calm.size() * quantile))))
-                .findFirst()
-                .or(() -> peers.stream().findFirst())
-                .map(one -> rate.applyAsLong(one.measured()))
-                .orElse(0L);
+        List<Report> peers = current.values().stream().filter(one -> one.node() != self).toList();
+        ToLongFunction<Report> rateOf = one -> rate.applyAsLong(one.measured());
+        long[] calm =
+                peers.stream()
+                        .filter(one -> !one.has(Report.Flag.BUSY))
+                        .mapToLong(rateOf)
+                        .sorted()
+                        .toArray();
+        return calm.length == 0
+                ? peers.stream().mapToLong(rateOf).min().orElse(0)
+                : calm[Math.min(calm.length - 1, (int) (calm.length * quantile))];
     }
 
     /** Relays the nodes that are not healthy, and both ends of each bad link to a running node. */

@@ -251,8 +251,10 @@ final class ReplicaWriter {
      * came from the same leader a moment ago.
      */
     private void requireSame(long offset, List<ByteBuffer> entries) {
-        long readableEnd =
-                offset < end() ? Math.min(wal.endOffset(stream), offset + entries.size()) : 0;
+        if (offset >= end()) {
+            return;
+        }
+        long readableEnd = Math.min(wal.endOffset(stream), offset + entries.size());
         // After a timeout, a leader repeats thousands of small writes.
         int bytes = (int) Math.min(COMPARED_BYTES, Math.max(1, QueuedAppend.bytesOf(entries)));
         long at = offset;
