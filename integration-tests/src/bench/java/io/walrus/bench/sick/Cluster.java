@@ -6,8 +6,12 @@ import java.util.List;
 /** Three servers of one product, which sync each entry and have their default timeouts. */
 interface Cluster {
     Duration PATIENCE = Duration.ofMinutes(3);
+
+    /** With four JVMs on one machine, C2 would take half a core from the servers for minutes. */
+    String WITHOUT_C2 = "-XX:TieredStopAtLevel=1";
+
     List<String> JVM_OPTIONS =
-            List.of("-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseTransparentHugePages");
+            List.of("-Xmx512m", WITHOUT_C2, "-XX:+UseTransparentHugePages");
 
     /** Returns the command that starts a node. */
     ProcessBuilder server(int node) throws Exception;

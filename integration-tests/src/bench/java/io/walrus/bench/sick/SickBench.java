@@ -73,8 +73,7 @@ public final class SickBench {
             NatsCluster.binary();
         }
         Machine.warnIfBusy(progress);
-        // Compiling the clients with C2 would take half a core from the servers for minutes.
-        return NetworkNamespace.run("", INSIDE, EngineBench.class, List.of(args), progress, "-XX:TieredStopAtLevel=1");
+        return NetworkNamespace.run("", INSIDE, EngineBench.class, List.of(args), progress, Cluster.WITHOUT_C2);
     }
 
     private int measure(PrintStream out) throws Exception {
