@@ -48,22 +48,21 @@ final class Load implements AutoCloseable {
     final String name;
     private final String trial;
     private final long boundNanos;
-    private final long intervalNanos;
     private final Map<String, Map<Integer, Long>> nanosByStage = new ConcurrentSkipListMap<>();
     private final Consumer<String> acknowledged = stage(APPEND);
     private final ScheduledExecutorService sender = Executors.newSingleThreadScheduledExecutor();
     private final AtomicInteger sent = new AtomicInteger();
     private @Nullable Producer producer;
     private long startNanos;
+    private long intervalNanos;
     private int judged;
     private int late;
     private int lastLate = -1;
 
-    Load(String name, String trial, Duration bound, int entriesPerSecond) {
+    Load(String name, String trial, Duration bound) {
         this.name = name;
         this.trial = trial;
         this.boundNanos = bound.toNanos();
-        this.intervalNanos = 1_000_000_000 / entriesPerSecond;
     }
 
     /** Declares a stage that every entry must reach, and returns the receiver of its payloads. */
@@ -76,7 +75,8 @@ final class Load implements AutoCloseable {
         this.producer = producer;
     }
 
-    void start() {
+    void start(double entriesPerSecond) {
+        intervalNanos = (long) (1e9 / entriesPerSecond);
         startNanos = System.nanoTime();
         var unused = sender.scheduleAtFixedRate(this::send, 0, intervalNanos, TimeUnit.NANOSECONDS);
     }

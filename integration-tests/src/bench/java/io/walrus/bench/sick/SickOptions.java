@@ -27,7 +27,7 @@ final class SickOptions {
               --servers a,b   the products (walrus,kafka,nats)
               --rounds N      trials of each row (3)
               --clusters N    how many clusters run side by side (one for every four cores, at least one)
-              --rate N        entries of 4,000 bytes per second, from each kind of client (90)
+              --rate N        entries of 4,000 bytes per second, from all clients together (90)
               --bound MS      the highest latency that counts as normal (400)
               --limit S       how long to wait for normal service (30)
               --watch S       how long service must then stay normal (120); an overload lasts as long, up to 60

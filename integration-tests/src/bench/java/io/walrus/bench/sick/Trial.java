@@ -86,7 +86,7 @@ final class Trial {
     }
 
     Load addLoad(String loadName) {
-        var load = new Load(loadName, name, options.bound, options.entriesPerSecond);
+        var load = new Load(loadName, name, options.bound);
         loads.add(load);
         return load;
     }
@@ -96,7 +96,8 @@ final class Trial {
     }
 
     void hold(Cluster cluster, FaultyHosts hosts) throws Exception {
-        loads.forEach(Load::start);
+        // Every product gets the same total, however many kinds of client it serves.
+        loads.forEach(load -> load.start((double) options.entriesPerSecond / loads.size()));
         hosts.await(
                 "normal service before the fault",
                 () -> loads.stream().allMatch(load -> isNormalFor(NORMAL_BEFORE, load)));
