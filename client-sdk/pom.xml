@@ -266,7 +266,7 @@
       <plugin>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
-          <excludePackageNames>io.walrus.internal,io.walrus.internal.backup,io.walrus.internal.store,io.walrus.internal.wire,io.walrus.protocol.internal</excludePackageNames>
+          <excludePackageNames>io.walrus.internal,io.walrus.internal.backup,io.walrus.internal.report,io.walrus.internal.store,io.walrus.internal.wire,io.walrus.protocol.internal</excludePackageNames>
         </configuration>
       </plugin>
     </plugins>

@@ -55,6 +55,7 @@ module io.walrus.client {
     // This is not part of the API. A qualified export would not reach a node on the class path.
     exports io.walrus.internal;
     exports io.walrus.internal.backup;
+    exports io.walrus.internal.report;
     exports io.walrus.internal.store;
     exports io.walrus.internal.wire;
     exports io.walrus.protocol.internal;

@@ -106,6 +106,11 @@ public final class BlockingClient {
         return await(() -> client.readKey(topic, key, fromOffset));
     }
 
+    /** Reads a page of a key's records. See {@link WalrusClient#readKeyPage}. */
+    public KeyHistoryPage<Entry> readKeyPage(String topic, Buffer key, long fromOffset) {
+        return await(() -> client.readKeyPage(topic, key, fromOffset));
+    }
+
     /**
      * Runs a {@linkplain #transaction(TransactionOptions, Consumer) transaction} with the default
      * options.

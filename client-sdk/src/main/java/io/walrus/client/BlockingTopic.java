@@ -8,6 +8,8 @@ import io.walrus.client.BlockingWorker.EntryHandler;
 import io.walrus.protocol.TopicRecord;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -94,8 +96,34 @@ public final class BlockingTopic<K, V> {
      *     must not decide on the same key.
      */
     public List<V> decide(K key, UnaryOperator<List<V>> decider) {
-        Future<List<V>> decided =
-                BlockingAttempts.run(attempts -> topic.decide(key, decider, attempts::addCatching));
+        return resultOf(
+                BlockingAttempts.run(
+                        attempts -> topic.decide(key, decider, attempts::addCatching)));
+    }
+
+    /**
+     * Decides on a key from a snapshot. See {@link TypedTopic#decide(Object, Object, long,
+     * BiFunction, Function)}. Both functions run on the calling thread.
+     */
+    public <S extends @Nullable Object> KeyDecision<S> decide(
+            K key,
+            S state,
+            long fromOffset,
+            BiFunction<S, TypedEntry<K, V>, S> evolve,
+            Function<S, List<TopicRecord>> decider) {
+        return resultOf(
+                BlockingAttempts.run(
+                        attempts ->
+                                topic.decide(
+                                        key,
+                                        state,
+                                        fromOffset,
+                                        evolve,
+                                        decider,
+                                        attempts::addCatching)));
+    }
+
+    private <T> T resultOf(Future<T> decided) {
         if (decided.cause() instanceof RuntimeException thrown
                 && !(thrown instanceof WalrusClientException)) {
             // The decider or a codec has thrown it on this thread.
@@ -137,6 +165,11 @@ public final class BlockingTopic<K, V> {
     /** Reads a key's records from a topic offset. See {@link TypedTopic#readKey(Object, long)}. */
     public KeyHistory<TypedEntry<K, V>> readKey(K key, long fromOffset) {
         return await(() -> topic.readKey(key, fromOffset));
+    }
+
+    /** Reads a page of a key's records. See {@link TypedTopic#readKeyPage}. */
+    public KeyHistoryPage<TypedEntry<K, V>> readKeyPage(K key, long fromOffset) {
+        return await(() -> topic.readKeyPage(key, fromOffset));
     }
 
     /** Returns a group of this topic, without sending a request. */

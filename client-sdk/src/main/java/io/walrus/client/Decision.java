@@ -1,12 +1,12 @@
 package io.walrus.client;
 
 import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
+import io.vertx.core.Promise;
+import io.walrus.client.common.Contexts;
 import io.walrus.protocol.TopicRecord;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 
 /**
  * The attempts of one call of {@link TypedTopic#decide}, which {@link KeyTurns} runs one after the
@@ -18,40 +18,52 @@ import java.util.function.Function;
 final class Decision {
     private final VerbClient client;
     private final KeyRequests requests;
-    private final String topic;
-    private final Buffer key;
-    private final Function<List<Entry>, Future<List<TopicRecord>>> decider;
+    private final StateDecider<?> decider;
+
+    /** A paged query moves on, whereas each attempt reads the whole history with any other. */
+    private KeyQuery query;
 
     /** Where each partition of the key ended when this first had to know. */
     private final Map<String, Future<Long>> ends = new HashMap<>();
 
-    Decision(
-            VerbClient client,
-            KeyRequests requests,
-            String topic,
-            Buffer key,
-            Function<List<Entry>, Future<List<TopicRecord>>> decider) {
+    Decision(VerbClient client, KeyRequests requests, KeyQuery query, StateDecider<?> decider) {
         this.client = client;
         this.requests = requests;
-        this.topic = topic;
-        this.key = key;
+        this.query = query;
         this.decider = decider;
     }
 
     Future<Void> attempt() {
-        return client.loadKey(topic, key, 0).compose(this::decideOn);
+        Promise<KeyLoad.Result> last = Promise.promise();
+        loadPage(last);
+        return last.future().compose(this::decideOn);
+    }
+
+    private void loadPage(Promise<KeyLoad.Result> last) {
+        client.loadKey(query)
+                .compose(page -> decider.evolve(page.entries(), query.offsetAfter(page)).map(page))
+                .onComplete(
+                        page -> {
+                            query = query.isPaged() ? query.after(page) : query;
+                            if (page.stop() == KeyLoad.Stop.PAGE_FULL) {
+                                Contexts.post(requests.context, () -> loadPage(last));
+                            } else {
+                                last.complete(page);
+                            }
+                        },
+                        last::fail);
     }
 
     private Future<Void> decideOn(KeyLoad.Result loaded) {
-        Future<List<TopicRecord>> decided = decider.apply(loaded.history().entries());
+        Future<List<TopicRecord>> decided = decider.decide();
         return decided.transform(
                 outcome ->
                         outcome.failed() || outcome.result().isEmpty()
                                 ? requireCurrent(loaded).compose(current -> decided.mapEmpty())
                                 : client.appendIfUnchanged(
-                                                topic,
-                                                key,
-                                                loaded.history().nextOffset(),
+                                                query.topic(),
+                                                query.key(),
+                                                query.offsetAfter(loaded),
                                                 outcome.result())
                                         .mapEmpty());
     }
@@ -61,12 +73,12 @@ final class Decision {
         return ends.computeIfAbsent(loaded.partition(), requests::endOf)
                 .compose(
                         end ->
-                                loaded.isSettled() && reached >= end
+                                loaded.stop() == KeyLoad.Stop.END && reached >= end
                                         ? Future.succeededFuture()
                                         : Future.failedFuture(
                                                 OffsetConflictException.of(
                                                         "an open transaction hides the newest records of %s; nothing was stored, so try again when it has ended"
-                                                                .formatted(topic),
+                                                                .formatted(query.topic()),
                                                         reached,
                                                         end)));
     }

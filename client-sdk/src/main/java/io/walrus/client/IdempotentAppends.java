@@ -92,7 +92,7 @@ final class IdempotentAppends {
         String topic = plain.topic();
         long bytes =
                 CommandWriter.bodyBytesMax(
-                        plain instanceof RecordCommand
+                        plain.unpinned() instanceof RecordCommand
                                 ? plain
                                 : new Command.AppendNumbered(topic, 1, 0, 0, plain.entries()));
         if (bytes > options.getFrameBytesMax()) {

@@ -3,11 +3,9 @@ package io.walrus.client;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.common.Contexts;
-import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Partitioner;
-import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +16,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,18 +24,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An append is routed by the number of partitions under which its offset was read, and the
  * leader refuses it if the topic has grown since. This class remembers that number for its latest
- * offsets, unless they {@linkplain KeyOffset contain} it. Any other offset is accepted only if the
- * key has no record in a former partition. Thread-safe.
+ * offsets, unless they {@linkplain KeyOffset contain} it. Any other offset is accepted only if it
+ * cannot belong to a former partition, and the key has no record there. Thread-safe.
  */
 final class KeyConditions {
     private static final int OFFSETS_MAX = 10_000;
     private static final int CHECKS_MAX = 65_536;
-
-    /** Nodes that disagree about a topic must not keep a load from ending. */
-    private static final int LAYOUTS_TRIED_MAX = 10;
-
-    /** It doubles after each try, so a node that is behind gets about two seconds to catch up. */
-    private static final long LAYOUT_PAUSE_MILLIS_MIN = 4;
 
     private record Returned(String topic, String key, long offset) {
         /** It is shorter than a digest, so that the two cannot be confused. */
@@ -97,71 +88,79 @@ final class KeyConditions {
      *
      * @param count the known number of partitions, which is 1 for the name of a partition
      */
-    Future<KeyLoad.Result> load(String topic, Buffer key, long fromOffset, int count) {
+    Future<KeyLoad.Result> load(KeyQuery query, int count) {
         int countMin =
-                TopicName.hasPartition(topic)
+                TopicName.hasPartition(query.topic())
                         ? 1
-                        : Math.max(count, KeyOffset.decode(fromOffset).partitions());
-        Future<KeyLoad.Result> loaded =
-                countMin == 1
-                        ? new KeyRead(reads, key)
-                                .from(topic, fromOffset)
-                                .map(history -> KeyLoad.Result.ofOnePartition(history, topic))
-                        : loadPartitioned(
-                                topic, countMin, 0, layout -> loadIn(layout, key, fromOffset));
-        return loaded.map(
-                result -> {
-                    if (result.isSettled()
-                            && result.history().nextOffset() == result.next().offset()) {
-                        remember(topic, key, result.next());
-                    }
-                    return result;
-                });
+                        : Math.max(count, query.position().partitions());
+        return (countMin == 1 ? loadFromOne(query) : loadPartitioned(query, countMin, 0))
+                .map(
+                        result -> {
+                            if (result.isPlain() && !query.isPaged()) {
+                                remember(query.topic(), query.key(), result.next());
+                            }
+                            return result;
+                        });
     }
 
-    /**
-     * The layout is confirmed beside the reads, since the key's newest records may be in a new
-     * partition.
-     */
-    private Future<KeyLoad.Result> loadPartitioned(
-            String topic,
-            int count,
-            int tried,
-            Function<TopicLayout, Future<KeyLoad.Result>> load) {
+    /** A node refuses the plain name if the topic has grown. */
+    private Future<KeyLoad.Result> loadFromOne(KeyQuery query) {
+        KeyOffset from = query.position();
+        long gapsFrom = query.acceptsGaps() ? 0 : KeyRead.NO_END;
+        return new KeyRead(reads, query.key(), query.pageBytes())
+                .read(
+                        new KeyRead.Range(
+                                query.topic(), from.offset(), KeyRead.NO_END, gapsFrom, 0, 0))
+                .map(
+                        part ->
+                                new KeyLoad.Result(
+                                        part.entries(),
+                                        query.topic(),
+                                        new KeyOffset(part.nextOffset(), 1),
+                                        true,
+                                        part.isFull() ? KeyLoad.Stop.PAGE_FULL : KeyLoad.Stop.END));
+    }
+
+    private Future<KeyLoad.Result> loadPartitioned(KeyQuery query, int countMin, int tried) {
         Supplier<Future<KeyLoad.Result>> again =
                 () ->
-                        tried + 1 == LAYOUTS_TRIED_MAX
-                                ? Future.failedFuture(disagreement(topic))
-                                : Contexts.delay(reads.context, LAYOUT_PAUSE_MILLIS_MIN << tried)
-                                        .compose(
-                                                paused ->
-                                                        loadPartitioned(
-                                                                topic, count, tried + 1, load));
-        return layouts.cached(topic, count, reads)
+                        TopicLayouts.retry(
+                                query.topic(),
+                                tried,
+                                reads,
+                                next -> loadPartitioned(query, countMin, next));
+        return layouts.cached(query.topic(), countMin, query.key(), reads)
                 .compose(
                         layout -> {
-                            Future<KeyLoad.Result> loaded = load.apply(layout);
-                            return layouts.confirm(layout, reads)
+                            KeyOffset recalled =
+                                    recall(query.topic(), query.key(), query.position().encode());
+                            Future<KeyLoad.Result> loaded =
+                                    new KeyLoad(layout, reads, query.key()).run(query, recalled);
+                            return isCurrent(layout, loaded)
                                     .compose(isCurrent -> isCurrent ? loaded : again.get());
                         });
     }
 
-    private static WalrusClientException disagreement(String topic) {
-        return WalrusClientException.refused(
-                new Command.State(topic),
-                new Reply.Err(
-                        ErrorCode.NO_LEADER,
-                        "the nodes disagree about the partitions of %s, so the key's history could be incomplete; try again"
-                                .formatted(topic)));
-    }
-
-    private Future<KeyLoad.Result> loadIn(TopicLayout layout, Buffer key, long fromOffset) {
-        var load = new KeyLoad(layout, reads, key);
-        if (fromOffset <= 0) {
-            return load.whole(fromOffset);
+    /**
+     * The key's newest records may be in a new partition. If the reads do not check that, another
+     * request does so beside them.
+     */
+    private Future<Boolean> isCurrent(TopicLayout layout, Future<?> loaded) {
+        if (!layout.isChecked) {
+            return layouts.confirm(layout, reads);
         }
-        KeyOffset from = recall(layout.topic, key, fromOffset);
-        return load.after(from, from.offset() != fromOffset);
+        return loaded.transform(
+                outcome -> {
+                    if (outcome.succeeded()) {
+                        layout.confirmedNanos = System.nanoTime();
+                        return Future.succeededFuture(true);
+                    }
+                    if (counts.learnFrom(layout.topic, outcome.cause())) {
+                        counts.forget(layout);
+                        return Future.succeededFuture(false);
+                    }
+                    return layouts.confirm(layout, reads);
+                });
     }
 
     /** Sends a batch, as a {@link PartitionRouter.Append}. */
@@ -175,7 +174,13 @@ final class KeyConditions {
             return batch.appendIfUnchanged(topic, 0, sinceOffset);
         }
         if (known == null) {
-            return sendTo(topic, key, new KeyOffset(sinceOffset, 1), batch);
+            KeyOffset since = KeyOffset.decode(sinceOffset);
+            // The offset of a grown topic makes the node name the number of partitions.
+            return sendTo(
+                    topic,
+                    key,
+                    new KeyOffset(since.partitions() == 1 ? since.offset() : sinceOffset, 1),
+                    batch);
         }
         if (delayed.size() >= CHECKS_MAX) {
             return Future.failedFuture(
@@ -187,7 +192,7 @@ final class KeyConditions {
         }
         KeyOffset since = recall(topic, key, sinceOffset);
         Future<Integer> routed =
-                layouts.recent(topic, Math.max(known.count(), since.partitions()), checks)
+                layouts.recent(topic, Math.max(known.count(), since.partitions()), key, checks)
                         .compose(layout -> countFor(layout, key, since));
         boolean isDelayed = !routed.isComplete();
         Future<Long> appended =
@@ -219,17 +224,22 @@ final class KeyConditions {
             return Future.succeededFuture(Math.min(count, since.partitions()));
         }
         var load = new KeyLoad(layout, checks, key);
-        return load.isOnlyInCurrentPartition()
-                .recover(
-                        failure ->
-                                WalrusClientException.hasCode(failure, ErrorCode.FORBIDDEN)
-                                        ? Future.succeededFuture(true)
-                                        : Future.failedFuture(failure))
+        return load.coversFormerPartitions(since.offset())
+                .recover(KeyConditions::coversAfter)
                 .compose(
                         isValid ->
                                 isValid
                                         ? Future.succeededFuture(count)
                                         : refuse(load.partition(), since.offset()));
+    }
+
+    private static Future<Boolean> coversAfter(Throwable failure) {
+        if (WalrusClientException.hasCode(failure, ErrorCode.FORBIDDEN)) {
+            return Future.succeededFuture(true);
+        }
+        return WalrusClientException.hasCode(failure, ErrorCode.GONE)
+                ? Future.succeededFuture(false)
+                : Future.failedFuture(failure);
     }
 
     private Future<Integer> refuse(String partition, long offset) {

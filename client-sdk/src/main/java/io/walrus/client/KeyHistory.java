@@ -10,7 +10,7 @@ import java.util.List;
  * @param nextOffset the topic offset up to which the key's partition was read. It is the end of the
  *     partition at some time during the call, or the start of an open transaction. Pass it to
  *     {@code appendIfUnchanged}, or to a later read that should return only the newer records. If
- *     the key has records in a former partition, this is a larger number that also names the
+ *     added partitions have moved the key, this can be a larger number that also names the
  *     partition, and only those two methods accept it.
  */
 public record KeyHistory<E>(List<E> entries, long nextOffset) {

@@ -2,7 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.walrus.internal.PartitionGrowth;
+import io.walrus.internal.PartitionGrowth.Stay;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -11,116 +11,266 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * One load of a key from a partitioned topic. If added partitions have moved the key, it first
- * reads each former partition up to its {@link TopicLayout.Fence}. A condition in the current
- * partition then covers the whole history.
+ * One load of a key from a partitioned topic. The history consists of the key's {@linkplain Stay
+ * stays}, and a condition in the current partition covers all of them.
+ *
+ * <p>A stay ends at the offset that its partition recorded when the topic grew. Clients that send
+ * no number of partitions may still append there afterwards, so the key's last stay in a former
+ * partition is read up to that partition's end. Gaps and open transactions after the recorded end
+ * do not affect the load.
+ *
+ * <p>Earlier releases recorded no ends. If such a growth has made a key return to a partition, its
+ * partitions are read whole and merged by time.
  */
 final class KeyLoad {
+    /** Why a load has ended. */
+    enum Stop {
+        /** It has read the current partition up to its end, or up to an open transaction. */
+        END,
+        PAGE_FULL,
+        /** An open transaction hides a part of a former partition. */
+        FORMER_TRANSACTION
+    }
+
     /**
      * A history, and what a later append needs to know about it.
      *
      * @param partition the name of the key's current partition
-     * @param next how far that partition was read
-     * @param isSettled false if an open transaction hides a part of a former partition
+     * @param next how far the history was read
+     * @param isPlain whether the topic offset alone tells any client that position
      */
-    record Result(KeyHistory<Entry> history, String partition, KeyOffset next, boolean isSettled) {
-        static Result ofOnePartition(KeyHistory<Entry> history, String partition) {
-            return new Result(history, partition, new KeyOffset(history.nextOffset(), 1), true);
+    record Result(
+            List<Entry> entries, String partition, KeyOffset next, boolean isPlain, Stop stop) {
+        long nextOffset() {
+            return isPlain ? next.offset() : next.encode();
         }
     }
 
     private final TopicLayout layout;
     private final KeyRequests requests;
     private final Buffer key;
-    private final KeyRead reads;
-    private final PartitionGrowth.KeyPath path;
-
-    /** The records of each former partition that has any, in the order of the path. */
-    private final List<List<Entry>> formerRecords = new ArrayList<>();
-
-    private final List<Future<Void>> agedFences = new ArrayList<>();
-    private boolean isSettled = true;
+    private final List<Stay> stays;
+    private final Stay current;
+    private final boolean mergesByTime;
 
     KeyLoad(TopicLayout layout, KeyRequests requests, Buffer key) {
         this.layout = layout;
         this.requests = requests;
         this.key = key;
-        this.reads = new KeyRead(requests, key);
-        this.path = layout.growth.pathOf(key);
+        this.stays = layout.growth.staysOf(key);
+        this.current = stays.get(stays.size() - 1);
+        this.mergesByTime =
+                stays.stream()
+                        .anyMatch(
+                                stay -> returnsAfter(stay) && layout.recordedEndOf(stay).isEmpty());
     }
 
-    /** Reads from 0 or from {@link KeyHistory#REMAINING}. */
-    Future<Result> whole(long fromOffset) {
-        return readFormerPartitions(fromOffset)
-                .compose(done -> reads.from(partition(), fromOffset))
-                .compose(this::join);
+    private boolean returnsAfter(Stay stay) {
+        return stays.stream()
+                .anyMatch(
+                        later ->
+                                later.partition() == stay.partition()
+                                        && later.count() > stay.count());
     }
 
     /**
-     * Continues an earlier read, unless its offset may belong to another partition.
+     * Reads from the start, or continues an earlier read unless its offset may belong to another
+     * partition.
      *
-     * @param isEncoded whether that read returned an encoded offset, so that this one must too
+     * @param recalled the position, with its number of partitions if this client remembers that
      */
-    Future<Result> after(KeyOffset from, boolean isEncoded) {
+    Future<Result> run(KeyQuery query, KeyOffset recalled) {
+        KeyOffset from = query.position();
+        if (from.equals(KeyOffset.START)) {
+            long pageBytes = mergesByTime ? KeyRead.NO_END : query.pageBytes();
+            return new Walk(query.acceptsGaps(), pageBytes, true).from(route(), 0);
+        }
+        List<Stay> left =
+                stays.stream().filter(stay -> stay.count() >= recalled.partitions()).toList();
+        boolean isEncoded = from.partitions() > 0;
         Future<Boolean> isValid =
-                from.partitions() == 0
-                        ? readFormerPartitions(KeyHistory.REMAINING)
-                                .map(done -> formerRecords.isEmpty())
+                recalled.partitions() == 0
+                        ? checkPlain(from.offset())
+                                .map(
+                                        former ->
+                                                former.entries().isEmpty()
+                                                        && !isAmbiguous(from.offset()))
                         : Future.succeededFuture(
-                                from.partitions() <= layout.growth.count()
-                                        && !layout.growth.hasMovedSince(from.partitions(), key));
+                                left.size() == 1
+                                        || (isEncoded && !left.isEmpty() && !mergesByTime));
+        var walk = new Walk(query.acceptsGaps(), query.pageBytes(), !isEncoded);
         return isValid.compose(
-                        valid ->
-                                valid
-                                        ? reads.from(partition(), from.offset())
-                                        : Future.failedFuture(foreignOffset(from)))
-                .map(history -> resultOf(history.entries(), history.nextOffset(), isEncoded));
+                valid ->
+                        valid
+                                ? walk.from(isEncoded ? left : List.of(current), from.offset())
+                                : Future.failedFuture(foreignOffset(from)));
     }
 
-    /** Completes with whether the key certainly has no record in a former partition. */
-    Future<Boolean> isOnlyInCurrentPartition() {
-        return readFormerPartitions(KeyHistory.REMAINING)
-                .map(done -> isSettled && formerRecords.isEmpty());
+    /**
+     * Completes with whether an offset without a number of partitions certainly covers the key's
+     * former partitions.
+     */
+    Future<Boolean> coversFormerPartitions(long offset) {
+        return isAmbiguous(offset)
+                ? Future.succeededFuture(false)
+                : checkPlain(offset)
+                        .map(former -> former.entries().isEmpty() && former.stop() == Stop.END);
     }
 
     String partition() {
-        return layout.nameOf(path.current());
+        return layout.nameOf(current.partition());
     }
 
-    private Future<?> readFormerPartitions(long fromOffset) {
-        Future<?> read = Future.succeededFuture();
-        for (int index : path.former()) {
-            read =
-                    read.compose(done -> layout.fenceOf(index, requests))
-                            .compose(fence -> readFormer(index, fence, fromOffset));
+    /** Whether a client could have got this offset in a former partition. */
+    private boolean isAmbiguous(long offset) {
+        return offset > 0
+                && stays.stream().anyMatch(stay -> offset <= layout.recordedEndOf(stay).orElse(0));
+    }
+
+    /**
+     * Looks for a record in the former partitions. For the offset 0, a removed one counts too, if
+     * the ends are recorded.
+     */
+    private Future<Result> checkPlain(long offset) {
+        List<Stay> route = route();
+        List<Stay> former = route.subList(0, route.size() - 1);
+        boolean acceptsGaps =
+                offset > 0
+                        || former.stream().anyMatch(stay -> layout.recordedEndOf(stay).isEmpty());
+        return new Walk(acceptsGaps, 1, true).from(former, 0);
+    }
+
+    /** Returns the stays that a whole load reads. */
+    private List<Stay> route() {
+        if (!mergesByTime) {
+            return stays;
         }
-        return read;
+        var route = new ArrayList<Stay>();
+        int firstCount = layout.growth.counts().get(0);
+        layout.growth
+                .pathOf(key)
+                .former()
+                .forEach(index -> route.add(new Stay(index, firstCount, 0)));
+        route.add(current);
+        return route;
     }
 
-    private Future<?> readFormer(int index, TopicLayout.Fence fence, long fromOffset) {
-        return reads.from(layout.nameOf(index), fromOffset)
-                .map(
-                        history -> {
-                            isSettled &= history.nextOffset() >= fence.end();
-                            if (!history.entries().isEmpty()) {
-                                formerRecords.add(history.entries());
-                                agedFences.add(fence.aged());
-                            }
-                            return history;
-                        });
-    }
+    /** Reads stays one after the other. */
+    private final class Walk {
+        private final boolean acceptsGaps;
+        private final KeyRead reads;
+        private final List<List<Entry>> parts = new ArrayList<>();
+        private final List<Future<Void>> agedFences = new ArrayList<>();
+        private boolean isPlain;
+        private Stop stop = Stop.END;
+        private KeyOffset next = KeyOffset.START;
 
-    private Future<Result> join(KeyHistory<Entry> own) {
-        var parts = new ArrayList<>(formerRecords);
-        parts.add(own.entries());
-        List<Entry> all =
-                path.hasReturned()
-                        ? mergedByTime(parts)
-                        : parts.stream().flatMap(List::stream).toList();
-        Result result = resultOf(all, own.nextOffset(), !formerRecords.isEmpty());
-        boolean hasJustMoved =
-                !all.isEmpty() && all.get(all.size() - 1).partition() != path.current();
-        return hasJustMoved ? Future.all(agedFences).map(result) : Future.succeededFuture(result);
+        Walk(boolean acceptsGaps, long pageBytes, boolean mayBePlain) {
+            this.acceptsGaps = acceptsGaps;
+            this.reads = new KeyRead(requests, key, pageBytes);
+            this.isPlain = mayBePlain;
+        }
+
+        Future<Result> from(List<Stay> route, long offset) {
+            Future<?> read = Future.succeededFuture();
+            for (Stay stay : route) {
+                long from = stay.equals(route.get(0)) ? offset : startOf(stay);
+                read =
+                        read.compose(
+                                done -> continues() ? read(stay, from) : Future.succeededFuture());
+            }
+            return read.compose(done -> join());
+        }
+
+        /** Records that are merged by time have no point at which to cut them. */
+        private boolean continues() {
+            return stop == Stop.END || (mergesByTime && stop == Stop.FORMER_TRANSACTION);
+        }
+
+        private long startOf(Stay stay) {
+            return stays.stream()
+                    .filter(
+                            earlier ->
+                                    !mergesByTime
+                                            && earlier.partition() == stay.partition()
+                                            && earlier.count() < stay.count())
+                    .mapToLong(earlier -> layout.recordedEndOf(earlier).orElseThrow())
+                    .max()
+                    .orElse(0);
+        }
+
+        private Future<Void> read(Stay stay, long from) {
+            if (stay.equals(current)) {
+                return reads.read(rangeOf(stay, from))
+                        .map(part -> add(stay, part, false))
+                        .mapEmpty();
+            }
+            return layout.fenceOf(stay, requests)
+                    .compose(
+                            fence ->
+                                    reads.read(rangeOf(stay, from))
+                                            .compose(part -> addFormer(stay, fence, part)));
+        }
+
+        private KeyRead.Range rangeOf(Stay stay, long from) {
+            long recorded = layout.recordedEndOf(stay).orElse(KeyRead.NO_END);
+            return new KeyRead.Range(
+                    layout.nameOf(stay.partition()),
+                    from,
+                    returnsAfter(stay) ? recorded : KeyRead.NO_END,
+                    acceptsGaps ? 0 : recorded,
+                    layout.isChecked ? layout.idOf(stay.partition()) : 0,
+                    layout.isChecked && stay.equals(current) ? stay.count() : 0);
+        }
+
+        /** A loss can leave a partition shorter than its recorded end. */
+        private Future<Void> addFormer(Stay stay, TopicLayout.Fence fence, KeyRead.Part part) {
+            if (!part.entries().isEmpty()) {
+                isPlain = false;
+                agedFences.add(fence.aged());
+            }
+            Future<Boolean> isHidden =
+                    part.isFull() || part.nextOffset() >= fence.end()
+                            ? Future.succeededFuture(false)
+                            : requests.endOf(layout.nameOf(stay.partition()))
+                                    .map(end -> part.nextOffset() < end);
+            return isHidden.map(hidden -> add(stay, part, hidden)).mapEmpty();
+        }
+
+        /**
+         * A position in a former partition has an old number of partitions, so no append can build
+         * on it.
+         */
+        private Stop add(Stay stay, KeyRead.Part part, boolean isHidden) {
+            parts.add(part.entries());
+            if (stop == Stop.END) {
+                next = new KeyOffset(part.nextOffset(), stay.count());
+                stop =
+                        part.isFull()
+                                ? Stop.PAGE_FULL
+                                : isHidden ? Stop.FORMER_TRANSACTION : Stop.END;
+            }
+            return stop;
+        }
+
+        private Future<Result> join() {
+            List<Entry> all =
+                    mergesByTime
+                            ? mergedByTime(parts)
+                            : parts.stream().flatMap(List::stream).toList();
+            var result =
+                    new Result(
+                            all,
+                            partition(),
+                            next,
+                            isPlain && stop == Stop.END && !isAmbiguous(next.offset()),
+                            stop);
+            boolean hasJustMoved =
+                    !all.isEmpty() && all.get(all.size() - 1).partition() != current.partition();
+            return hasJustMoved
+                    ? Future.all(agedFences).map(result)
+                    : Future.succeededFuture(result);
+        }
     }
 
     /** Unlike sorting, this keeps the order within a partition whose leaders' clocks differed. */
@@ -139,26 +289,10 @@ final class KeyLoad {
         return merged;
     }
 
-    /**
-     * An incomplete history gets the topic's first number of partitions, so nothing can build on
-     * it.
-     */
-    private Result resultOf(List<Entry> entries, long nextOffset, boolean isEncoded) {
-        var next =
-                new KeyOffset(
-                        nextOffset,
-                        isSettled ? layout.growth.count() : layout.growth.counts().get(0));
-        return new Result(
-                new KeyHistory<>(entries, isEncoded ? next.encode() : nextOffset),
-                partition(),
-                next,
-                isSettled);
-    }
-
     private WalrusClientException foreignOffset(KeyOffset from) {
         return WalrusClientException.notSent(
                 WalrusClientException.Kind.INVALID,
-                "expected an offset of %s, but %s may belong to the partition that the key had before partitions were added; discard the snapshot, and read the key from offset 0"
+                "expected an offset of %s, but %s may belong to the partition that the key had before partitions were added; discard the snapshot, and read the key from offset 0, with readKeyPage if its history is long"
                         .formatted(partition(), from.offset()),
                 null);
     }

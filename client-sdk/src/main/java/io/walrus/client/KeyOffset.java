@@ -3,12 +3,15 @@ package io.walrus.client;
 /**
  * An offset up to which a caller has read a key, and the number of partitions that the topic had.
  *
- * <p>An offset means nothing in another partition. If a key has records in a former partition, the
- * caller therefore gets both in one number, which any client can check.
+ * <p>An offset means nothing in another partition. If it could be mistaken for one of a former
+ * partition, or the key has records there, the caller therefore gets both in one number, which any
+ * client can check.
  *
  * @param partitions 0 if that is not known
  */
 record KeyOffset(long offset, int partitions) {
+    static final KeyOffset START = new KeyOffset(0, 0);
+
     /** No partition gets this long, and 10,000 times as much still fits into a long. */
     private static final long UNIT = 100_000_000_000_000L;
 

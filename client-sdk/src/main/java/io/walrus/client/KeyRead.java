@@ -32,15 +32,36 @@ final class KeyRead {
     /** With READKEY, a key needs one page for each segment in which it has records. */
     private static final int PAGES_WITHOUT_END = 16;
 
-    private static final long UNKNOWN_END = Long.MAX_VALUE;
+    static final long NO_END = Long.MAX_VALUE;
+
+    /**
+     * The topic offsets {@code [from, end)} of a partition.
+     *
+     * @param gapsFrom the offset from which removed or lost entries are no error
+     * @param topicId 0 for any partition of that name
+     * @param routedBy the number of partitions that the nodes should check, or 0
+     */
+    record Range(String name, long from, long end, long gapsFrom, long topicId, int routedBy) {}
+
+    /**
+     * The key's records in a range, up to an offset.
+     *
+     * @param isFull whether the read has stopped there because it had a page
+     */
+    record Part(List<Entry> entries, long nextOffset, boolean isFull) {}
 
     private final KeyRequests requests;
     private final Buffer key;
+    private final long pageBytes;
     private long bytes;
 
-    KeyRead(KeyRequests requests, Buffer key) {
+    /**
+     * @param pageBytes the memory after which a read stops early
+     */
+    KeyRead(KeyRequests requests, Buffer key, long pageBytes) {
         this.requests = requests;
         this.key = key;
+        this.pageBytes = pageBytes;
     }
 
     /** Returns the first request of a read, and throws if an argument is invalid. */
@@ -52,33 +73,37 @@ final class KeyRead {
                 key);
     }
 
-    Future<KeyHistory<Entry>> from(String name, long fromOffset) {
-        var pages = new Pages(name, fromOffset);
+    Future<Part> read(Range range) {
+        if (range.from() >= range.end()) {
+            return Future.succeededFuture(new Part(List.of(), range.from(), false));
+        }
+        var pages = new Pages(range);
         pages.readPage();
-        return pages.history.future();
+        return pages.part.future();
     }
 
     private final class Pages {
+        private final Range range;
         private final Partition partition;
-        private final boolean acceptsGaps;
         private final boolean spansSegments = requests.hasNeededSeveralPages;
         private final List<Entry> entries = new ArrayList<>();
-        private final Promise<KeyHistory<Entry>> history = Promise.promise();
+        private final Promise<Part> part = Promise.promise();
         private RecordCommand.ReadKey request;
         private long topicId;
-        private long end = UNKNOWN_END;
+        private long end = NO_END;
         private int pages;
 
-        Pages(String name, long fromOffset) {
-            this.partition = Partition.of(name);
-            this.acceptsGaps = fromOffset == KeyHistory.REMAINING;
-            this.request = firstRequest(name, key, fromOffset);
+        Pages(Range range) {
+            this.range = range;
+            this.partition = Partition.of(range.name());
+            this.topicId = range.topicId();
+            this.request = firstRequest(range.name(), key, range.from());
         }
 
         private void readPage() {
-            requests.readPage(request, topicId, spansSegments)
+            requests.readPage(request, topicId, range.routedBy(), spansSegments)
                     .map(this::collect)
-                    .onComplete(this::continueAfter, history::fail);
+                    .onComplete(this::continueAfter, part::fail);
         }
 
         private KeyPage collect(Reply reply) {
@@ -89,7 +114,7 @@ final class KeyRead {
                             "expected an offset after %s, got %s"
                                     .formatted(request.fromOffset(), page.nextOffset()));
                 }
-                if (page.gap() != KeyPage.Gap.NONE && !acceptsGaps) {
+                if (page.gap() != KeyPage.Gap.NONE && request.fromOffset() < range.gapsFrom()) {
                     throw incomplete(page);
                 }
                 // A slice would keep the other replies of the same socket read in memory.
@@ -113,7 +138,7 @@ final class KeyRead {
             if (bytes > HISTORY_BYTES_MAX) {
                 throw WalrusClientException.notSent(
                         Kind.INVALID,
-                        "readKey returns at most %s MiB, but the key's records in %s exceed that at offset %s; start at the offset of a snapshot, or use a reader"
+                        "readKey returns at most %s MiB, but the key's records in %s exceed that at offset %s; read them with readKeyPage, or pass a state and its offset to decide"
                                 .formatted(
                                         HISTORY_BYTES_MAX >> 20,
                                         partition.name(),
@@ -124,28 +149,36 @@ final class KeyRead {
         }
 
         private void continueAfter(KeyPage page) {
-            if (page.isAtEnd()) {
-                history.complete(new KeyHistory<>(entries, page.nextOffset()));
+            if (page.nextOffset() >= range.end()) {
+                completeAt(range.end());
+            } else if (page.isAtEnd()) {
+                completeAt(page.nextOffset());
             } else if (page.nextOffset() > end) {
                 // Unlike the end, a page may divide an atomic batch.
-                entries.removeIf(entry -> entry.topicOffset() >= end);
-                history.complete(new KeyHistory<>(entries, end));
+                completeAt(end);
+            } else if (bytes >= pageBytes) {
+                part.complete(new Part(entries, page.nextOffset(), true));
             } else {
                 requests.hasNeededSeveralPages = true;
                 topicId = page.topicId();
                 request =
                         new RecordCommand.ReadKey(
-                                partition.name(), page.nextOffset(), request.maxBytes(), key);
+                                range.name(), page.nextOffset(), request.maxBytes(), key);
                 // An embedded node may answer at once, so each page gets a turn of its own.
                 findEnd()
                         .onComplete(
                                 found -> Contexts.post(requests.context, this::readPage),
-                                history::fail);
+                                part::fail);
             }
         }
 
+        private void completeAt(long offset) {
+            entries.removeIf(entry -> entry.topicOffset() >= offset);
+            part.complete(new Part(entries, offset, false));
+        }
+
         private Future<Long> findEnd() {
-            return end != UNKNOWN_END || ++pages < PAGES_WITHOUT_END
+            return end != NO_END || ++pages < PAGES_WITHOUT_END
                     ? Future.succeededFuture(end)
                     : requests.endOf(partition.name()).map(found -> end = found);
         }

@@ -6,6 +6,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.PartitionFence;
 import io.walrus.report.ReportJson;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -43,10 +44,20 @@ final class KeyRequests {
                 .map(OffsetRange::end);
     }
 
-    /** Reads from any topic of that name if the id is 0. */
-    Future<Reply> readPage(RecordCommand.ReadKey read, long topicId, boolean spansSegments) {
+    /**
+     * @param topicId 0 for any topic of that name
+     * @param routedBy the number of partitions that the node should check, or 0
+     */
+    Future<Reply> readPage(
+            RecordCommand.ReadKey read, long topicId, int routedBy, boolean spansSegments) {
         Function<Command.OnTopic, Future<Reply>> ask =
-                command -> send(topicId == 0 ? command : new PinnedCommand(topicId, 0, command));
+                command ->
+                        send(
+                                PartitionFence.on(
+                                        topicId == 0
+                                                ? command
+                                                : new PinnedCommand(topicId, 0, command),
+                                        routedBy));
         return spansSegments
                 ? toOneSegment.send(
                         () -> ask.apply(new RecordCommand.History(read)), () -> ask.apply(read))

@@ -1,13 +1,17 @@
 package io.walrus.client;
 
 import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import io.walrus.internal.report.GrowthReport;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partitioner;
+import io.walrus.report.ReportJson;
+import io.walrus.report.TopicState;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * class is thread-safe.
  *
  * <p>Nodes normally learn of new partitions within milliseconds, and serve the ones that they know
- * until then. Running clients notice them within about two seconds.
+ * until then. Running clients notice them within about two seconds, or when a leader refuses
+ * records that were routed by the former number.
  */
 final class PartitionCounts {
 
@@ -36,16 +41,54 @@ final class PartitionCounts {
         }
     }
 
-    private final Function<String, Future<Integer>> request;
+    /** Returns the reply to STATE. */
+    interface StateRequest {
+        /**
+         * @param calledNanos when the append was called whose timeout the request shares, if any
+         */
+        Future<JsonObject> send(String topic, OptionalLong calledNanos);
+    }
+
+    private final StateRequest request;
+    private final boolean maySendFields;
     private final LongSupplier nanoClock;
     private final Map<String, Known> topics = new ConcurrentHashMap<>();
 
-    PartitionCounts(Function<String, Future<Integer>> request, LongSupplier nanoClock) {
+    /**
+     * Whether the cluster checks the number by which records were routed. Null until it has said
+     * so.
+     */
+    private volatile @Nullable Boolean isChecked;
+
+    /**
+     * @param maySendFields false for an application's own transport, which may not know such
+     *     requests
+     */
+    PartitionCounts(StateRequest request, boolean maySendFields, LongSupplier nanoClock) {
         this.request = request;
+        this.maySendFields = maySendFields;
         this.nanoClock = nanoClock;
+        this.isChecked = maySendFields ? null : Boolean.FALSE;
     }
 
-    /** Whether a node refused a plain name because the topic has several partitions. */
+    /** Whether appends should carry the number by which they were routed. */
+    boolean isChecked() {
+        return Boolean.TRUE.equals(isChecked);
+    }
+
+    /** Whether {@link #isChecked} still needs a lookup. */
+    boolean isUnsure() {
+        return isChecked == null;
+    }
+
+    /** Like {@link #isChecked}, after a node has sent this report. */
+    boolean isCheckedWith(GrowthReport report) {
+        boolean now = maySendFields && report.checksPartitions();
+        isChecked = now;
+        return now;
+    }
+
+    /** Whether a node refused a request because the topic has another number of partitions. */
     static boolean isPartitioned(@Nullable Throwable failure) {
         return WalrusClientException.partitionsIn(failure).isPresent();
     }
@@ -68,7 +111,13 @@ final class PartitionCounts {
 
     /** Asks the cluster, and remembers the answer. */
     Future<Integer> lookUp(String topic) {
-        return request.apply(topic)
+        return lookUp(topic, OptionalLong.empty());
+    }
+
+    /** Replies come in order, so a lookup ahead of an append must not time out later than it. */
+    Future<Integer> lookUp(String topic, OptionalLong calledNanos) {
+        return request.send(topic, calledNanos)
+                .map(this::countIn)
                 .andThen(
                         answer -> {
                             if (answer.succeeded()) {
@@ -77,6 +126,11 @@ final class PartitionCounts {
                                 forgetIfDeleted(topic, answer.cause());
                             }
                         });
+    }
+
+    private int countIn(JsonObject state) {
+        isCheckedWith(ReportJson.read(state, GrowthReport.class));
+        return Math.max(1, ReportJson.read(state, TopicState.class).partitions());
     }
 
     private void remember(String topic, int count) {

@@ -1,5 +1,6 @@
 package io.walrus.client;
 
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -10,9 +11,11 @@ import io.walrus.protocol.TopicName;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * that number is looked up.
  *
  * <p>An append is first sent under the plain name, which is all that a topic with one partition
- * needs. If a node refuses that name, the topic's appends are held until those in flight have been
- * answered. They are then sent to their partitions in their original order.
+ * needs. If a node refuses an append because the topic has another number of partitions, or a
+ * lookup finds one, the topic's appends are held until those in flight have been answered. They are
+ * then sent to their partitions in their original order.
  *
  * <p>Any thread may call this class. Its lock guards the routes, and nothing is sent under it.
  */
@@ -41,53 +45,75 @@ final class PartitionRouter {
     private static final int HELD_MAX = 65_536;
     private static final long HELD_BYTES_MAX = 64 << 20;
 
-    private record Held<T>(Append<T> append, Context caller, Promise<T> outcome) {
-
-        void send(PartitionCounts.@Nullable Known partitions) {
-            try {
-                append.send(partitions)
-                        .onComplete(done -> Contexts.run(caller, () -> outcome.handle(done)));
-            } catch (RuntimeException thrown) {
-                fail(thrown);
-            }
-        }
-
-        void fail(Throwable failure) {
-            Contexts.run(caller, () -> outcome.fail(failure));
+    private record Held<T>(Call<T> call, Context caller, Promise<T> outcome) {
+        void complete(AsyncResult<T> result) {
+            Contexts.run(caller, () -> outcome.handle(result));
         }
     }
 
-    /** The state of a topic that has appends in flight under its plain name, or held ones. */
+    /**
+     * @param number its rank among the appends to its topic
+     */
+    private record Call<T>(long number, long calledNanos, boolean isBatch, Append<T> append) {}
+
+    /** The state of a topic that has appends in flight, or held ones. */
     private static final class Route {
+        /** As the count, it means that the appends in flight are no longer waited for. */
+        static final int GIVEN_UP = -1;
+
         final String topic;
         final NavigableMap<Long, Held<?>> held = new TreeMap<>();
         long heldBytes;
         long nextNumber;
         int inFlight;
-        boolean isHolding;
-        boolean isReleasing;
         int batchesInFlight;
 
+        /**
+         * The number of partitions by which the appends in flight were routed, or 0 after a
+         * refusal.
+         */
+        int count;
+
+        boolean isHolding;
+        boolean isReleasing;
+
+        /** Set while the held appends wait for those in flight. */
         long drainTimer = -1;
 
         Route(String topic) {
             this.topic = topic;
         }
+
+        boolean mayRouteBy(int partitions) {
+            return inFlight == 0 || count == partitions;
+        }
+
+        void enter(Call<?> call, int partitions) {
+            count = partitions;
+            inFlight++;
+            batchesInFlight += call.isBatch() ? 1 : 0;
+        }
     }
 
     private final Context eventLoop;
     private final PartitionCounts counts;
+    private final LongSupplier appendClock;
     private final long recountMillisMax;
     private final Map<String, Route> routes = new HashMap<>();
     private final Set<String> refreshing = ConcurrentHashMap.newKeySet();
     private final Promise<Void> drained = Promise.promise();
     private volatile boolean isClosing;
 
-    PartitionRouter(Context eventLoop, PartitionCounts counts, long timeoutMillis) {
+    PartitionRouter(
+            Context eventLoop,
+            PartitionCounts counts,
+            LongSupplier appendClock,
+            long timeoutMillis) {
         // This leaves the appends time for one try, which takes up to half of their timeout.
         this.recountMillisMax = timeoutMillis * 2 / 5;
         this.eventLoop = eventLoop;
         this.counts = counts;
+        this.appendClock = appendClock;
     }
 
     /**
@@ -119,35 +145,31 @@ final class PartitionRouter {
     private <T> Future<T> route(String topic, long bytes, boolean isBatch, Append<T> append) {
         PartitionCounts.Known known = counts.of(topic);
         boolean isUsable = known == null || isUsable(topic, known);
+        long calledNanos = appendClock.getAsLong();
         Route route;
-        long number = 0;
+        Call<T> call;
         Future<T> held = null;
         synchronized (this) {
-            route =
-                    known != null && isUsable
-                            ? routes.get(topic)
-                            : routes.computeIfAbsent(topic, Route::new);
-            if (route != null) {
-                number = route.nextNumber++;
-                if (known == null && !route.isHolding) {
-                    route.inFlight++;
-                    route.batchesInFlight += isBatch ? 1 : 0;
-                } else if (route.held.size() >= HELD_MAX || route.heldBytes > HELD_BYTES_MAX) {
-                    return Future.failedFuture(tooMany(route));
-                } else {
-                    route.heldBytes += bytes;
-                    held = hold(route, number, append);
-                }
+            route = routes.computeIfAbsent(topic, Route::new);
+            call = new Call<>(route.nextNumber++, calledNanos, isBatch, append);
+            if (isUsable && !route.isHolding && route.mayRouteBy(countOf(known))) {
+                route.enter(call, countOf(known));
+            } else if (route.held.size() >= HELD_MAX || route.heldBytes > HELD_BYTES_MAX) {
+                return Future.failedFuture(tooMany(route));
+            } else {
+                route.heldBytes += bytes;
+                held = hold(route, call);
             }
         }
-        if (route == null) {
-            return append.send(known);
-        }
         if (held == null) {
-            return sendWhole(route, number, isBatch, append);
+            return sendEntered(route, call, known);
         }
         advance(route);
         return held;
+    }
+
+    private static int countOf(PartitionCounts.@Nullable Known known) {
+        return known == null ? 1 : known.count();
     }
 
     /** Refreshes a count in the background, so that a busy topic never waits for it. */
@@ -160,42 +182,45 @@ final class PartitionRouter {
                     eventLoop,
                     () -> counts.lookUp(topic).onComplete(done -> refreshing.remove(topic)));
         }
-        return ageMillis < STALE_MILLIS;
+        return ageMillis < STALE_MILLIS && !counts.isUnsure();
     }
 
-    private <T> Future<T> sendWhole(Route route, long number, boolean isBatch, Append<T> append) {
+    private <T> Future<T> sendEntered(
+            Route route, Call<T> call, PartitionCounts.@Nullable Known known) {
         Future<T> sent;
         try {
-            sent = append.send(null);
+            sent = call.append().send(known);
         } catch (RuntimeException thrown) {
-            answered(route, isBatch);
+            answered(route, call);
             throw thrown;
         }
         return sent.transform(
                 answer -> {
                     Future<T> outcome =
                             counts.learnFrom(route.topic, answer.cause())
-                                    ? hold(route, number, append)
+                                    ? holdRefused(route, call)
                                     : sent;
-                    answered(route, isBatch);
+                    answered(route, call);
                     return outcome;
                 });
     }
 
-    private synchronized <T> Future<T> hold(Route route, long number, Append<T> append) {
+    private synchronized <T> Future<T> holdRefused(Route route, Call<T> call) {
+        route.count = 0;
+        return hold(route, call);
+    }
+
+    private synchronized <T> Future<T> hold(Route route, Call<T> call) {
         Context caller = Contexts.currentOr(eventLoop);
-        var held = new Held<T>(append, caller, Contexts.promise(caller));
-        route.held.put(number, held);
-        if (!route.isHolding && route.inFlight > 0) {
-            route.drainTimer = Contexts.after(eventLoop, DRAIN_MILLIS_MAX, () -> release(route));
-        }
+        var held = new Held<T>(call, caller, Contexts.promise(caller));
+        route.held.put(call.number(), held);
         route.isHolding = true;
         return held.outcome().future();
     }
 
-    private void answered(Route route, boolean wasBatch) {
+    private void answered(Route route, Call<?> call) {
         synchronized (this) {
-            route.batchesInFlight -= wasBatch ? 1 : 0;
+            route.batchesInFlight -= call.isBatch() ? 1 : 0;
             if (--route.inFlight > 0 && !route.isHolding) {
                 return;
             }
@@ -232,9 +257,11 @@ final class PartitionRouter {
     private void countAndSend(Route route) {
         PartitionCounts.Known last = counts.of(route.topic);
         Future<?> counted =
-                last != null && counts.ageMillis(last) < STALE_MILLIS
+                last != null && counts.ageMillis(last) < STALE_MILLIS && !counts.isUnsure()
                         ? Future.succeededFuture()
-                        : counts.lookUp(route.topic);
+                        : counts.lookUp(
+                                route.topic,
+                                last == null ? OptionalLong.empty() : firstCalledNanos(route));
         Future<?> awaited =
                 last == null ? counted : Contexts.within(eventLoop, recountMillisMax, counted);
         awaited.onComplete(
@@ -244,27 +271,72 @@ final class PartitionRouter {
                 });
     }
 
-    private void sendHeld(
-            Route route, PartitionCounts.@Nullable Known known, @Nullable Throwable failure) {
-        for (Held<?> next = nextHeld(route); next != null; next = nextHeld(route)) {
-            if (failure == null) {
-                next.send(known);
-            } else {
-                next.fail(failure);
-            }
-        }
-        endIfDrained();
+    private synchronized OptionalLong firstCalledNanos(Route route) {
+        return route.held.values().stream()
+                .mapToLong(held -> held.call().calledNanos())
+                .findFirst();
     }
 
-    /** New appends queue behind the held ones until the last of those has been sent. */
-    private synchronized @Nullable Held<?> nextHeld(Route route) {
-        if (!route.held.isEmpty()) {
-            return route.held.pollFirstEntry().getValue();
+    private void sendHeld(
+            Route route, PartitionCounts.@Nullable Known known, @Nullable Throwable failure) {
+        int count = countOf(known);
+        for (Held<?> next = enterFirstHeld(route, count);
+                next != null;
+                next = enterHeld(route, count)) {
+            sendHeld(route, next, known, failure);
         }
-        route.isHolding = false;
+        advance(route);
+    }
+
+    private <T> void sendHeld(
+            Route route,
+            Held<T> held,
+            PartitionCounts.@Nullable Known known,
+            @Nullable Throwable failure) {
+        if (failure != null) {
+            held.complete(Future.failedFuture(failure));
+            answered(route, held.call());
+            return;
+        }
+        try {
+            sendEntered(route, held.call(), known).onComplete(held::complete);
+        } catch (RuntimeException thrown) {
+            held.complete(Future.failedFuture(thrown));
+        }
+    }
+
+    private synchronized @Nullable Held<?> enterFirstHeld(Route route, int count) {
+        if (route.inFlight == 0 || route.count == Route.GIVEN_UP) {
+            route.count = count;
+        }
+        return enterHeld(route, count);
+    }
+
+    /**
+     * New appends queue behind the held ones until the last of those has been sent. Appends in
+     * flight that were routed by another number may still be refused, so the held ones wait for
+     * those.
+     */
+    private synchronized @Nullable Held<?> enterHeld(Route route, int count) {
+        if (!route.held.isEmpty() && route.count == count) {
+            Held<?> next = route.held.pollFirstEntry().getValue();
+            route.enter(next.call(), count);
+            return next;
+        }
         route.isReleasing = false;
-        routes.remove(route.topic, route);
+        route.isHolding = !route.held.isEmpty();
+        if (!route.isHolding) {
+            route.heldBytes = 0;
+        } else if (route.inFlight > 0) {
+            route.drainTimer =
+                    Contexts.after(eventLoop, DRAIN_MILLIS_MAX, () -> stopDraining(route));
+        }
         return null;
+    }
+
+    private synchronized void stopDraining(Route route) {
+        route.count = Route.GIVEN_UP;
+        release(route);
     }
 
     /** Rejects new appends, and completes when no earlier one can be sent again. */

@@ -6,6 +6,8 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.common.Contexts;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
+import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.PartitionFence;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,9 @@ final class PendingAppend {
 
     /** The same for a server that numbers nothing, and for messages. */
     final Command.OnTopic plain;
+
+    /** The number of partitions by which its records were routed, or 0 if no leader checks that. */
+    final int routedBy;
 
     final List<Buffer> entries;
     final long bytes;
@@ -54,7 +59,8 @@ final class PendingAppend {
             long calledNanos,
             long timeoutNanos,
             Context caller) {
-        this.plain = plain;
+        this.plain = (Command.OnTopic) plain.unpinned();
+        this.routedBy = PartitionFence.of(Fields.of(plain));
         this.entries = plain.entries();
         this.bytes = bytes;
         this.calledNanos = calledNanos;
@@ -113,8 +119,10 @@ final class PendingAppend {
                     entries);
         }
         return hasRecords()
-                ? new RecordCommand.Append(
-                        topic, sent.segment(), sent.producer(), sent.sequence(), entries)
+                ? PartitionFence.on(
+                        new RecordCommand.Append(
+                                topic, sent.segment(), sent.producer(), sent.sequence(), entries),
+                        routedBy)
                 : new Command.AppendNumbered(
                         topic, sent.segment(), sent.producer(), sent.sequence(), entries);
     }
@@ -126,6 +134,7 @@ final class PendingAppend {
                 && !isConditional()
                 && !next.isConditional()
                 && hasRecords() == next.hasRecords()
+                && routedBy == next.routedBy
                 && plain.topic().equals(next.plain.topic());
     }
 

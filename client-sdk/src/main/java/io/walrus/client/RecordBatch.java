@@ -11,8 +11,10 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.protocol.internal.PartitionFence;
 import java.util.AbstractList;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +28,9 @@ final class RecordBatch {
     private final String topic;
     private final List<TopicRecord> records;
     private final Function<Command.OnTopic, Future<Place>> send;
+
+    /** The records that {@link #appendSplit} has stored, which a repetition leaves out. */
+    private @Nullable RecordPlace @Nullable [] places;
 
     /**
      * @param send sends an append, and returns the place of its first entry
@@ -66,7 +71,12 @@ final class RecordBatch {
 
     /** Appends all records under the name as it was given. */
     Future<List<RecordPlace>> appendWhole() {
-        return append(topic, records)
+        if (places != null && Arrays.stream(places).anyMatch(Objects::nonNull)) {
+            // The topic was recreated with one partition while the other records were being routed
+            // again.
+            return appendSplit(new PartitionCounts.Known(1, 0, new Partitioner(), null), true);
+        }
+        return append(topic, records, 0)
                 .map(first -> new Consecutive(Partition.of(topic), first, records.size()));
     }
 
@@ -93,66 +103,97 @@ final class RecordBatch {
                 .map(first -> first.offset() + entries.size());
     }
 
-    /** Appends each record to its partition. Those without a key stay together. */
-    Future<List<RecordPlace>> appendSplit(int partitions, Partitioner sticky) {
-        Map<Integer, List<Integer>> indexes = split(partitions, sticky);
-        var places = new RecordPlace[records.size()];
+    /**
+     * Appends each record to its partition. Those without a key stay together. It may be repeated
+     * after a refusal of the number of partitions.
+     *
+     * @param isChecked whether the leaders should check that number
+     */
+    Future<List<RecordPlace>> appendSplit(PartitionCounts.Known known, boolean isChecked) {
+        @Nullable RecordPlace[] stored = places == null ? new RecordPlace[records.size()] : places;
+        places = stored;
+        int routedBy = isChecked ? known.count() : 0;
         var parts = new ArrayList<Future<?>>();
-        indexes.forEach(
-                (index, some) -> parts.add(appendPart(new Partition(topic, index), some, places)));
+        split(known, stored)
+                .forEach(
+                        (index, some) ->
+                                parts.add(
+                                        appendPart(
+                                                new Partition(topic, index),
+                                                some,
+                                                routedBy,
+                                                stored)));
         return Contexts.onCaller(
                 Future.join(parts)
                         .transform(
                                 all ->
                                         all.succeeded()
-                                                ? Future.succeededFuture(List.of(places))
-                                                : Future.failedFuture(
-                                                        failureOf(parts, all.cause()))));
+                                                ? Future.succeededFuture(List.of(stored))
+                                                : Future.failedFuture(failureOf(parts, stored))));
     }
 
-    private Map<Integer, List<Integer>> split(int partitions, Partitioner sticky) {
+    private Map<Integer, List<Integer>> split(
+            PartitionCounts.Known known, @Nullable RecordPlace[] stored) {
         var indexes = new HashMap<Integer, List<Integer>>();
         int withoutKey = -1;
         for (int i = 0; i < records.size(); i++) {
+            if (stored[i] != null) {
+                continue;
+            }
             Buffer key = KeyedEntry.keyOf(records.get(i));
             if (key == null && withoutKey < 0) {
-                withoutKey = sticky.withoutKey(bytes(), partitions);
+                withoutKey = known.sticky().withoutKey(bytes(), known.count());
             }
-            int partition = key == null ? withoutKey : Partitioner.ofKey(key, partitions);
+            int partition = key == null ? withoutKey : Partitioner.ofKey(key, known.count());
             indexes.computeIfAbsent(partition, first -> new ArrayList<>()).add(i);
         }
         return indexes;
     }
 
-    private Future<?> appendPart(Partition partition, List<Integer> indexes, RecordPlace[] places) {
-        return append(partition.name(), indexes.stream().map(records::get).toList())
+    private Future<?> appendPart(
+            Partition partition,
+            List<Integer> indexes,
+            int routedBy,
+            @Nullable RecordPlace[] stored) {
+        return append(partition.name(), indexes.stream().map(records::get).toList(), routedBy)
                 .map(
                         first -> {
-                            var stored = new Consecutive(partition, first, indexes.size());
+                            var consecutive = new Consecutive(partition, first, indexes.size());
                             for (int i = 0; i < indexes.size(); i++) {
-                                places[indexes.get(i)] = stored.get(i);
+                                stored[indexes.get(i)] = consecutive.get(i);
                             }
                             return first;
                         });
     }
 
-    /** Repeating the whole append is safe only if no part of it was stored. */
-    private static Throwable failureOf(List<Future<?>> parts, Throwable first) {
+    /**
+     * The router repeats the append if only the number of partitions was refused. For the caller,
+     * repeating it is safe only if no part of it was stored.
+     */
+    private static Throwable failureOf(List<Future<?>> parts, @Nullable RecordPlace[] stored) {
+        List<Throwable> failures =
+                parts.stream().filter(Future::failed).map(Future::cause).toList();
+        Throwable first =
+                failures.stream()
+                        .filter(one -> !PartitionCounts.isPartitioned(one))
+                        .findFirst()
+                        .orElse(null);
+        if (first == null) {
+            return failures.get(0);
+        }
         boolean isPartial =
-                parts.size() > 1
-                        && parts.stream()
-                                .anyMatch(
-                                        part ->
-                                                part.succeeded()
-                                                        || WalrusClientException.mayHaveHappened(
-                                                                part.cause()));
+                Arrays.stream(stored).anyMatch(Objects::nonNull)
+                        || (parts.size() > 1
+                                && failures.stream()
+                                        .anyMatch(
+                                                one -> WalrusClientException.mayHaveHappened(one)));
         return isPartial && first instanceof WalrusClientException known
                 ? WalrusClientException.partlyStored(known)
                 : first;
     }
 
     /** Plain records use the verb that nodes of every release know. */
-    private Future<Place> append(String name, List<TopicRecord> some) {
+    private Future<Place> append(String name, List<TopicRecord> some, int routedBy) {
         boolean isPlain = some.size() <= Command.BATCH_ENTRIES_MAX;
         for (int i = 0; isPlain && i < some.size(); i++) {
             isPlain = some.get(i).isPlain();
@@ -165,7 +206,7 @@ final class RecordBatch {
             return send.apply(new Command.AppendBatch(name, entries));
         }
         return sendOrExplain(
-                new RecordCommand.Append(name, 0, 0, 0, entries),
+                PartitionFence.on(new RecordCommand.Append(name, 0, 0, 0, entries), routedBy),
                 "this node does not support records; upgrade every node, or append at most 2,000 values without keys, headers, times or nulls, and without a tracingPolicy, which adds headers");
     }
 

@@ -8,9 +8,11 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.walrus.client.common.Leaders;
 import io.walrus.client.common.NodeConnection;
+import io.walrus.internal.report.GrowthReport;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.report.ReportJson;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -27,14 +29,23 @@ final class SegmentLookup {
      * @param segment the open one
      * @param connection to the node that leads it, or to any node
      * @param partitions the number of partitions of the whole topic
+     * @param isChecked whether its leaders check the number by which records were routed
      */
-    record Found(long topicId, int segment, NodeConnection connection, int partitions) {}
+    record Found(
+            long topicId,
+            int segment,
+            NodeConnection connection,
+            int partitions,
+            boolean isChecked) {}
 
     private final Leaders leaders;
     private final Incarnations incarnations;
 
     /** Merged segments make STATE long, and show that every node knows LEADER. */
     private boolean hasLongHistory;
+
+    /** What the latest STATE has said. */
+    private boolean isChecked;
 
     SegmentLookup(Leaders leaders, Incarnations incarnations) {
 
@@ -54,10 +65,15 @@ final class SegmentLookup {
         hasLongHistory |= state.containsKey("merged_segments");
         int segment = (int) number(state, "current_segment");
         if (segment > 0) {
+            if (question instanceof Command.State) {
+                isChecked = ReportJson.read(state, GrowthReport.class).checksPartitions();
+            }
             long topicId = number(state, "topic_id");
             int partitions = (int) Math.max(1, number(state, "partitions"));
             return leaders.toLeaderOf(question.topic(), (int) number(state, "leader_node"))
-                    .map(connection -> new Found(topicId, segment, connection, partitions));
+                    .map(
+                            connection ->
+                                    new Found(topicId, segment, connection, partitions, isChecked));
         }
         if (question instanceof RecordCommand.Leader && answer.result() instanceof Reply.Err) {
             // The topic may have gained partitions, or the cluster may have been replaced.

@@ -1,17 +1,29 @@
 package io.walrus.client;
 
 import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.client.common.Contexts;
 import io.walrus.internal.PartitionGrowth;
+import io.walrus.internal.PartitionGrowth.Stay;
+import io.walrus.internal.report.GrowthReport;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.report.TopicState;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** One life of a topic at one number of partitions, as operations on a key need it. Thread-safe. */
 final class TopicLayout {
-    /** Only their append times order the records of a key that returns to a partition. */
+    /**
+     * Without a recorded end, only their append times order the records of a key that returns to a
+     * partition.
+     */
     private static final int CLOCK_ERROR_MILLIS_MAX = 200;
 
     /**
@@ -25,17 +37,46 @@ final class TopicLayout {
     final String topic;
     final long topicId;
     final PartitionGrowth growth;
+
+    /** Whether the nodes refuse a read that was routed by another number of partitions. */
+    final boolean isChecked;
+
+    private final List<Long> ids;
+    private final Map<Integer, NavigableMap<Integer, Long>> recordedEnds = new HashMap<>();
     private final Map<Integer, Fence> fences = new ConcurrentHashMap<>();
 
     /** When a node last confirmed the id and the number. */
     volatile long confirmedNanos = System.nanoTime();
 
-    TopicLayout(String topic, TopicState state) {
+    TopicLayout(String topic, TopicState state, GrowthReport report, boolean isChecked) {
         this.topic = topic;
         this.topicId = state.topicId();
-        this.growth =
-                PartitionGrowth.of(
-                        state.partitionStates().stream().map(TopicState.Summary::topicId).toList());
+        this.ids = state.partitionStates().stream().map(TopicState.Summary::topicId).toList();
+        this.growth = PartitionGrowth.of(ids);
+        this.isChecked = isChecked;
+        report.growthEnds()
+                .forEach((partition, ends) -> recordedEnds.put(partition, new TreeMap<>(ends)));
+    }
+
+    long idOf(int partition) {
+        return ids.isEmpty() ? topicId : ids.get(partition);
+    }
+
+    /**
+     * Returns where a partition ended when a key left it, unless an earlier release made that
+     * growth.
+     */
+    OptionalLong recordedEndOf(Stay stay) {
+        NavigableMap<Integer, Long> ends = recordedEnds.get(stay.partition());
+        Map.Entry<Integer, Long> end = ends == null ? null : ends.floorEntry(stay.leftAt());
+        return end == null ? OptionalLong.empty() : OptionalLong.of(end.getValue());
+    }
+
+    /** Returns a former partition of the key whose leader had yet to record its end. */
+    Optional<Stay> pendingStayOf(Buffer key) {
+        return growth.staysOf(key).stream()
+                .filter(stay -> recordedEndOf(stay).orElse(0) == GrowthReport.PENDING)
+                .findFirst();
     }
 
     String nameOf(int partition) {
@@ -47,8 +88,15 @@ final class TopicLayout {
         return state.topicId() == topicId && state.partitions() <= growth.count();
     }
 
+    Future<Fence> fenceOf(Stay stay, KeyRequests requests) {
+        long end = recordedEndOf(stay).orElse(GrowthReport.PENDING);
+        return end == GrowthReport.PENDING
+                ? settle(stay.partition(), requests)
+                : Future.succeededFuture(new Fence(end, Future.succeededFuture()));
+    }
+
     /** A leader of an earlier release can report only its end. */
-    Future<Fence> fenceOf(int partition, KeyRequests requests) {
+    private Future<Fence> settle(int partition, KeyRequests requests) {
         Fence known = fences.get(partition);
         if (known != null) {
             return Future.succeededFuture(known);

@@ -9,8 +9,11 @@ import io.walrus.client.common.NodeConnection;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
+import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.PartitionFence;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -80,6 +83,9 @@ final class TopicProducer {
 
     /** Addresses this partition alone, even if the topic has grown since an append was sent. */
     private String partitionName;
+
+    /** Whether the leader checks the number of partitions by which records were routed. */
+    private boolean isChecked;
 
     private boolean needsRecovery;
 
@@ -199,6 +205,7 @@ final class TopicProducer {
         segment = found.segment();
         topicId = found.topicId();
         connection = found.connection();
+        isChecked = found.isChecked();
         partitionName = found.partitions() > 1 ? Partition.of(topic).name() : topic;
         if (found.partitions() > 1) {
             refuseUnrouted(found.partitions());
@@ -215,6 +222,14 @@ final class TopicProducer {
                         WalrusClientException.refused(
                                 append.plain,
                                 Partition.refusal(append.plain.verb(), topic, partitions)));
+            } else if (!append.isOutcomeUnknown()
+                    && 0 < append.routedBy
+                    && append.routedBy < partitions) {
+                fail(
+                        append,
+                        WalrusClientException.refused(
+                                append.plain,
+                                PartitionFence.refusal(topic, append.routedBy, partitions)));
             }
         }
     }
@@ -264,19 +279,26 @@ final class TopicProducer {
             find(older);
         } else if (!open.isEmpty()) {
             isRepeating = true;
-            // The caller chose the partition of a resumed append, so a grown topic must refuse it.
-            open.forEach(
-                    append ->
-                            send(
-                                    append,
-                                    append.numbered(
-                                            append.isResumed()
-                                                    ? append.plain.topic()
-                                                    : partitionName)));
+            open.forEach(append -> send(append, repetitionOf(append)));
         } else if (!isRepeating || !appends.isAnySent()) {
             isRepeating = false;
             sendNew();
         }
+    }
+
+    /**
+     * The caller chose the partition of a resumed append, so a grown topic must refuse it. For
+     * other records that had the plain name, the leader looks for an earlier attempt before it
+     * refuses them.
+     */
+    private Command.OnTopic repetitionOf(PendingAppend append) {
+        if (append.isResumed()) {
+            return append.numbered(append.plain.topic());
+        }
+        Command.OnTopic repetition = append.numbered(partitionName);
+        return isChecked && isUnrouted(append) && repetition instanceof RecordCommand.Append
+                ? PartitionFence.on(repetition, 1)
+                : repetition;
     }
 
     /** It went to a segment that was deleted with its topic; the new topic has fewer segments. */
@@ -405,7 +427,7 @@ final class TopicProducer {
             } else if (answer.succeeded() && answer.result() instanceof Reply.Ok) {
                 onStored(append, null);
             } else {
-                onFailure(append, AppendFailures.of(command, answer));
+                onFailure(append, command, AppendFailures.of(command, answer));
             }
         }
         advance();
@@ -435,12 +457,19 @@ final class TopicProducer {
         fail(append, conflict);
     }
 
-    private void onFailure(PendingAppend append, WalrusClientException failure) {
+    private void onFailure(PendingAppend append, Command command, WalrusClientException failure) {
         if (failure instanceof OffsetConflictException conflict) {
             onConflict(append, conflict);
             return;
         }
         needsRecovery = true;
+        if (PartitionCounts.isPartitioned(failure) && PartitionFence.of(Fields.of(command)) > 0) {
+            // As with a conflict, the leader has looked for a duplicate, and refuses all later
+            // attempts.
+            numbers.refused(append.sent());
+            fail(append, failure);
+            return;
+        }
         // The connection to a leader is closed when that node moves to another address.
         boolean isUnreachable =
                 (failure.kind() == Kind.CANNOT_CONNECT || failure.kind() == Kind.CLOSED)

@@ -13,6 +13,8 @@ import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.PartitionFence;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -28,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class TransactionAppends {
 
-    private record Append(String name, List<Buffer> records, long bytes, Promise<Place> stored) {}
+    private record Append(
+            String name, int routedBy, List<Buffer> records, long bytes, Promise<Place> stored) {}
 
     private final TransactionRequests requests;
     private final TransactionalProducer producer;
@@ -55,7 +58,7 @@ final class TransactionAppends {
     /** Takes an APPENDB or an APPENDR, and returns the place of its first entry. */
     Future<Place> add(Command.OnTopic plain) {
         List<Buffer> records =
-                plain instanceof RecordCommand.Append
+                plain.unpinned() instanceof RecordCommand.Append
                         ? plain.entries()
                         : plain.entries().stream()
                                 .map(TopicRecord::of)
@@ -63,7 +66,13 @@ final class TransactionAppends {
                                 .toList();
         long bytes =
                 records.stream().mapToLong(record -> Integer.BYTES + (long) record.length()).sum();
-        var append = new Append(plain.topic(), records, bytes, Promise.promise());
+        var append =
+                new Append(
+                        plain.topic(),
+                        PartitionFence.of(Fields.of(plain)),
+                        records,
+                        bytes,
+                        Promise.promise());
         Contexts.post(
                 requests.eventLoop,
                 () -> {
@@ -83,18 +92,19 @@ final class TransactionAppends {
 
     private void sendBatch() {
         var batch = new ArrayList<Append>();
-        String name = waiting.element().name();
+        Append head = waiting.element();
         long bytes = 0;
         do {
             bytes += waiting.element().bytes();
             batch.add(waiting.remove());
         } while (!waiting.isEmpty()
-                && waiting.element().name().equals(name)
+                && waiting.element().name().equals(head.name())
+                && waiting.element().routedBy() == head.routedBy()
                 && bytes + waiting.element().bytes() <= requests.batchBytesMax);
         Future.succeededFuture(batch.stream().flatMap(one -> one.records().stream()).toList())
                 .compose(
                         records ->
-                                broken == null ? send(name, records) : Future.failedFuture(broken))
+                                broken == null ? send(head, records) : Future.failedFuture(broken))
                 .onComplete(first -> onStored(batch, first), failure -> onFailure(batch, failure))
                 .onComplete(
                         answered -> {
@@ -103,9 +113,12 @@ final class TransactionAppends {
                         });
     }
 
-    private Future<Reply.Place> send(String name, List<Buffer> records) {
-        var command =
-                new TransactionCommand.AppendRecords(name, 0, producer, true, sequence, records);
+    private Future<Reply.Place> send(Append head, List<Buffer> records) {
+        Command command =
+                PartitionFence.on(
+                        new TransactionCommand.AppendRecords(
+                                head.name(), 0, producer, true, sequence, records),
+                        head.routedBy());
         isInDoubt = false;
         Supplier<Future<Reply>> attempts = requests.client.attempts(command);
         return retries.apply(
@@ -135,7 +148,8 @@ final class TransactionAppends {
     }
 
     /**
-     * The router resends what was refused under a plain name, which must not create a duplicate.
+     * The router resends what was refused for its number of partitions, which must not create a
+     * duplicate.
      */
     private void onFailure(List<Append> batch, Throwable failure) {
         if (!PartitionCounts.isPartitioned(failure)) {

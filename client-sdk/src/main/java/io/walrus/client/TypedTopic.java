@@ -140,37 +140,86 @@ public final class TypedTopic<K, V> {
      *     continue.
      */
     public Future<List<V>> decide(K key, UnaryOperator<List<V>> decider) {
-        Context caller = Vertx.currentContext();
-        return decide(
-                key,
-                decider,
-                attempt -> Contexts.on(caller, Future.succeededFuture(attempt)).map(Supplier::get));
+        return decide(key, decider, onCaller());
     }
 
     /** Likewise, but the runner chooses the decider's thread. */
-    Future<List<V>> decide(
-            K key,
-            UnaryOperator<List<V>> decider,
-            Function<Supplier<List<TopicRecord>>, Future<List<TopicRecord>>> runner) {
+    Future<List<V>> decide(K key, UnaryOperator<List<V>> decider, StateDecider.Runner runner) {
         Objects.requireNonNull(decider, "decider");
-        if (!(client instanceof VerbClient verbs)) {
-            throw new UnsupportedOperationException("this client does not support decisions");
-        }
         var added = new AtomicReference<List<V>>(List.of());
         Function<List<Entry>, List<TopicRecord>> next =
                 history -> {
                     List<V> decided =
-                            decider.apply(
-                                    history.stream().map(one -> decode(one).value()).toList());
-                    added.set(
-                            Objects.requireNonNull(
-                                    decided,
-                                    "the decider returned null; return an empty list to append nothing"));
+                            StateDecider.checked(
+                                    decider.apply(
+                                            history.stream()
+                                                    .map(one -> decode(one).value())
+                                                    .toList()));
+                    added.set(decided);
                     return decided.stream().map(value -> record(key, value)).toList();
                 };
-        return verbs.decide(
-                        name, encodeKey(key), history -> runner.apply(() -> next.apply(history)))
+        var latest =
+                new StateDecider<List<Entry>>(
+                        List.of(), (earlier, history) -> history, next, runner);
+        return verbs().decide(new KeyQuery(name, encodeKey(key), 0, false), latest)
                 .map(stored -> added.get());
+    }
+
+    /**
+     * Like {@link #decide(Object, UnaryOperator)}, but starts from a snapshot, reads the newer
+     * records in pages, and lets the functions see and write whole records with their headers.
+     *
+     * @param state the state that the key's records before {@code fromOffset} have produced
+     * @param fromOffset 0 for the whole history, the {@code nextOffset} of an earlier decision or
+     *     read, or {@link KeyHistory#REMAINING} to accept that a trim has removed records
+     * @param evolve returns the state after a record. It gets each record once, however often the
+     *     decision is repeated. Like the decider, it runs on the caller's context, and must not
+     *     block.
+     * @param decider returns the {@linkplain #record records} to append, which may be none, or
+     *     throws to refuse. It may run repeatedly, so it must not change the state.
+     */
+    public <S extends @Nullable Object> Future<KeyDecision<S>> decide(
+            K key,
+            S state,
+            long fromOffset,
+            BiFunction<S, TypedEntry<K, V>, S> evolve,
+            Function<S, List<TopicRecord>> decider) {
+        return decide(key, state, fromOffset, evolve, decider, onCaller());
+    }
+
+    /** Likewise, but the runner chooses the thread of the functions. */
+    <S extends @Nullable Object> Future<KeyDecision<S>> decide(
+            K key,
+            S state,
+            long fromOffset,
+            BiFunction<S, TypedEntry<K, V>, S> evolve,
+            Function<S, List<TopicRecord>> decider,
+            StateDecider.Runner runner) {
+        Objects.requireNonNull(evolve, "evolve");
+        Objects.requireNonNull(decider, "decider");
+        BiFunction<S, List<Entry>, S> fold =
+                (before, page) -> {
+                    S folded = before;
+                    for (Entry entry : page) {
+                        folded = evolve.apply(folded, decode(entry));
+                    }
+                    return folded;
+                };
+        var folding = new StateDecider<S>(state, fold, decider, runner);
+        return verbs().decide(new KeyQuery(name, encodeKey(key), fromOffset, true), folding)
+                .map(stored -> folding.result());
+    }
+
+    private static StateDecider.Runner onCaller() {
+        Context caller = Vertx.currentContext();
+        return step -> Contexts.on(caller, Future.succeededFuture(step)).map(Supplier::get);
+    }
+
+    private VerbClient verbs() {
+        if (client instanceof VerbClient verbs) {
+            return verbs;
+        }
+        throw new UnsupportedOperationException("this client does not support decisions");
     }
 
     /**
@@ -227,6 +276,17 @@ public final class TypedTopic<K, V> {
     /** Reads a key's records from a topic offset, as {@link WalrusClient#readKey} does. */
     public Future<KeyHistory<TypedEntry<K, V>>> readKey(K key, long fromOffset) {
         return client.readKey(name, encodeKey(key), fromOffset).map(this::decodeAll);
+    }
+
+    /** Reads a page of a key's records, as {@link WalrusClient#readKeyPage} does. */
+    public Future<KeyHistoryPage<TypedEntry<K, V>>> readKeyPage(K key, long fromOffset) {
+        return client.readKeyPage(name, encodeKey(key), fromOffset)
+                .map(
+                        page ->
+                                new KeyHistoryPage<>(
+                                        page.entries().stream().map(this::decode).toList(),
+                                        page.nextOffset(),
+                                        page.isLast()));
     }
 
     /**

@@ -26,13 +26,13 @@ import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.Verb;
 import io.walrus.report.PartitionStatus;
 import io.walrus.report.ReportJson;
-import io.walrus.report.TopicState;
 import io.walrus.text.JsonText;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -57,9 +57,7 @@ final class VerbClient implements WalrusClient {
     private final RecordFallback toConsecutive =
             new RecordFallback(System::nanoTime, Incarnations.RECHECK_NANOS);
 
-    private final PartitionCounts counts =
-            new PartitionCounts(this::lookUpPartitions, System::nanoTime);
-
+    private final PartitionCounts counts;
     private final KeyConditions conditions;
     private final KeyRequests keyReads;
     private final KeyTurns decisions;
@@ -102,7 +100,14 @@ final class VerbClient implements WalrusClient {
         this.connections = connections;
         this.appends = appends;
         this.eventLoop = Contexts.eventLoopOf(vertx.getOrCreateContext());
-        this.router = new PartitionRouter(eventLoop, counts, options.getRequestTimeoutMillis());
+        this.counts =
+                new PartitionCounts(
+                        this::lookUpPartitions,
+                        connections != null || identity instanceof InProcessLink,
+                        System::nanoTime);
+        this.router =
+                new PartitionRouter(
+                        eventLoop, counts, this::appendNanos, options.getRequestTimeoutMillis());
         this.keyReads = new KeyRequests(eventLoop, this::keyReadAttempts);
         this.decisions = new KeyTurns(eventLoop, "decisions");
         this.conditions =
@@ -227,12 +232,13 @@ final class VerbClient implements WalrusClient {
     }
 
     /** Asks partition 0, because the state of a whole topic grows with its partitions. */
-    private Future<Integer> lookUpPartitions(String topic) {
+    private Future<JsonObject> lookUpPartitions(String topic, OptionalLong calledNanos) {
         var state = new Command.State(Partition.of(topic).name());
         Future<Reply> reply =
-                inProcess == null ? transport.send(state) : inProcess.sendAhead(state);
-        return read(reply, state, VerbClient::json)
-                .map(json -> Math.max(1, ReportJson.read(json, TopicState.class).partitions()));
+                inProcess == null
+                        ? sendSince(state, calledNanos.orElseGet(this::appendNanos))
+                        : inProcess.sendAhead(state);
+        return read(reply, state, VerbClient::json);
     }
 
     /**
@@ -406,7 +412,7 @@ final class VerbClient implements WalrusClient {
                 known ->
                         known == null
                                 ? batch.appendWhole()
-                                : watched(topic, batch.appendSplit(known.count(), known.sticky())));
+                                : watched(topic, batch.appendSplit(known, counts.isChecked())));
     }
 
     @Override
@@ -520,17 +526,26 @@ final class VerbClient implements WalrusClient {
 
     @Override
     public Future<KeyHistory<Entry>> readKey(String topic, Buffer key, long fromOffset) {
-        KeyRead.firstRequest(topic, key, fromOffset);
-        return Contexts.onCaller(loadKey(topic, key, fromOffset).map(KeyLoad.Result::history));
+        var query = new KeyQuery(topic, key, fromOffset, false);
+        return Contexts.onCaller(
+                loadKey(query)
+                        .map(loaded -> new KeyHistory<>(loaded.entries(), loaded.nextOffset())));
     }
 
-    Future<Void> decide(
-            String topic, Buffer key, Function<List<Entry>, Future<List<TopicRecord>>> decider) {
+    @Override
+    public Future<KeyHistoryPage<Entry>> readKeyPage(String topic, Buffer key, long fromOffset) {
+        var query = new KeyQuery(topic, key, fromOffset, true);
+        return Contexts.onCaller(loadKey(query).map(query::pageOf));
+    }
+
+    Future<Void> decide(KeyQuery query, StateDecider<?> decider) {
         return decisions.run(
-                List.of(topic, key), new Decision(this, keyReads, topic, key, decider)::attempt);
+                List.of(query.topic(), query.key()),
+                new Decision(this, keyReads, query, decider)::attempt);
     }
 
-    Future<KeyLoad.Result> loadKey(String topic, Buffer key, long fromOffset) {
+    Future<KeyLoad.Result> loadKey(KeyQuery query) {
+        String topic = query.topic();
         // The router has the number of partitions that appends use. They do not wait for the read.
         PartitionRouter.Append<Integer> counted =
                 known -> Future.succeededFuture(known == null ? 1 : known.count());
@@ -539,10 +554,7 @@ final class VerbClient implements WalrusClient {
                         watched(
                                 topic,
                                 router.send(topic, 0, false, counted)
-                                        .compose(
-                                                count ->
-                                                        conditions.load(
-                                                                topic, key, fromOffset, count)));
+                                        .compose(count -> conditions.load(query, count)));
         return routed.get()
                 .recover(
                         failure ->

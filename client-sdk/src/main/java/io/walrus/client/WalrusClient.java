@@ -237,7 +237,8 @@ public interface WalrusClient {
      * @param sinceOffset the offset up to which you have read the key, or the result of its last
      *     append
      * @param records those without a key are given {@code key}. The first must not have another
-     *     one.
+     *     one. A later record with another key is also stored in the partition of {@code key},
+     *     where a read of its own key may not find it.
      * @return a future with the offset after the batch, or with an {@link OffsetConflictException}
      */
     default Future<Long> appendIfUnchanged(
@@ -563,9 +564,21 @@ public interface WalrusClient {
      * @return a future with the records. It fails with {@code GONE} if a part of the range was
      *     trimmed, removed by retention or lost, with {@code BAD_REQUEST} if the offset is beyond
      *     the end, and with the kind {@code INVALID} if the offset may belong to a former partition
-     *     of the key, or if the records need more than 64 MiB of memory.
+     *     of the key, or if the records need more than 64 MiB of memory. Use {@link #readKeyPage}
+     *     for such a history.
      */
     default Future<KeyHistory<Entry>> readKey(String topic, Buffer key, long fromOffset) {
+        throw new UnsupportedOperationException("this client does not support reading one key");
+    }
+
+    /**
+     * Like {@link #readKey}, but returns after about 4 MiB of records. Pass each page's offset to
+     * the next call, until a page is the last one.
+     *
+     * @param fromOffset 0, {@link KeyHistory#REMAINING}, or the {@code nextOffset} of an earlier
+     *     read
+     */
+    default Future<KeyHistoryPage<Entry>> readKeyPage(String topic, Buffer key, long fromOffset) {
         throw new UnsupportedOperationException("this client does not support reading one key");
     }
 

@@ -73,25 +73,30 @@ public record PartitionGrowth(List<Integer> counts) {
     public record KeyPath(List<Integer> former, int current, boolean hasReturned) {}
 
     public KeyPath pathOf(Buffer key) {
-        List<Integer> path = pathSince(0, key);
+        List<Integer> path = staysOf(key).stream().map(Stay::partition).toList();
         int current = path.get(path.size() - 1);
         List<Integer> former = path.stream().distinct().filter(one -> one != current).toList();
         return new KeyPath(former, current, former.size() + 1 < path.size());
     }
 
-    /** Whether a key has changed partitions since the topic had this many. */
-    public boolean hasMovedSince(int count, Buffer key) {
-        return pathSince(count, key).size() > 1;
-    }
+    /**
+     * A time during which a key was in one partition.
+     *
+     * @param count the last number of partitions during that time
+     * @param leftAt the next number, or 0 if the key is still there
+     */
+    public record Stay(int partition, int count, int leftAt) {}
 
-    private List<Integer> pathSince(int firstCount, Buffer key) {
-        var path = new ArrayList<Integer>();
-        for (int count : counts) {
-            int index = Partitioner.ofKey(key, count);
-            if (count >= firstCount && (path.isEmpty() || path.get(path.size() - 1) != index)) {
-                path.add(index);
+    /** Returns the stays of a key, oldest first. */
+    public List<Stay> staysOf(Buffer key) {
+        var stays = new ArrayList<Stay>();
+        for (int at = 0; at < counts.size(); at++) {
+            int partition = Partitioner.ofKey(key, counts.get(at));
+            int next = at + 1 < counts.size() ? counts.get(at + 1) : 0;
+            if (next == 0 || Partitioner.ofKey(key, next) != partition) {
+                stays.add(new Stay(partition, counts.get(at), next));
             }
         }
-        return path;
+        return stays;
     }
 }

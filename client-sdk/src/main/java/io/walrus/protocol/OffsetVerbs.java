@@ -8,6 +8,7 @@ import io.walrus.protocol.internal.Checks.Acl;
 import io.walrus.protocol.internal.Checks.Audit;
 import io.walrus.protocol.internal.Checks.Listing;
 import io.walrus.protocol.internal.Checks.Margin;
+import io.walrus.protocol.internal.KeyRunCommand;
 import io.walrus.protocol.internal.Lane;
 import io.walrus.protocol.internal.Order;
 import io.walrus.protocol.internal.Routing;
@@ -106,6 +107,33 @@ final class OffsetVerbs {
                     "COUNT <topic> <fromOffset> <toOffset>",
                     in -> new RecordCommand.Count(in.name(), in.number(), in.number()),
                     (count, out) -> out.number(count.from()).number(count.to()));
+
+    static final VerbRow<RecordCommand.DropKeyIndex> UNINDEX =
+            new VerbRow<>(
+                    RecordCommand.DropKeyIndex.class,
+                    Effect.REPEATABLE,
+                    Group.CHANGE,
+                    new Routing(Scope.TOPIC, Order.METADATA, Lane.PARTITION),
+                    Access.ADMIN,
+                    new Checks(Acl.ALTER_CONFIGS, Audit.RECORDED, Listing.NONE, Margin.NONE),
+                    ReplyForm.OK,
+                    "UNINDEX <topic>",
+                    in -> new RecordCommand.DropKeyIndex(in.name()),
+                    (drop, out) -> {});
+
+    static final VerbRow<KeyRunCommand> KEYRUN =
+            new VerbRow<>(
+                    KeyRunCommand.class,
+                    Effect.NONE,
+                    Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.PARTITION),
+                    Access.NODES,
+                    new Checks(Acl.NODES, Audit.NONE, Listing.NONE, Margin.ALLOWED),
+                    ReplyForm.BATCH,
+                    "KEYRUN <topic> <topicOffset> <run> <entry>",
+                    in -> new KeyRunCommand(in.name(), in.number(), in.number(), in.number()),
+                    (it, out) ->
+                            out.number(it.topicOffset()).number(it.run()).number(it.firstEntry()));
 
     private OffsetVerbs() {}
 }

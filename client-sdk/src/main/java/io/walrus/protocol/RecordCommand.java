@@ -350,6 +350,13 @@ public sealed interface RecordCommand extends Command.OnRecords {
         }
     }
 
+    /** Deletes the key indexes of a topic on all nodes. Later reads by key build them again. */
+    record DropKeyIndex(String topic) implements RecordCommand {
+        public DropKeyIndex {
+            TopicName.check(topic);
+        }
+    }
+
     /** Creates a topic with that many partitions, or adds partitions to an existing topic. */
     record Partitions(String topic, int count) implements RecordCommand {
         public Partitions {

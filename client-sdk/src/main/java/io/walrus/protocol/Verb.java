@@ -696,7 +696,12 @@ public enum Verb {
     /**
      * @hidden
      */
-    KPIN(KafkaVerbs.KPIN);
+    KPIN(KafkaVerbs.KPIN),
+    UNINDEX(OffsetVerbs.UNINDEX),
+    /**
+     * @hidden
+     */
+    KEYRUN(OffsetVerbs.KEYRUN);
 
     /** The effect of sending the same request twice. */
     public enum Effect {

@@ -8,8 +8,19 @@ import java.util.TreeMap;
  *
  * @param segments by number
  * @param isComplete false if the size of some segment is not known
+ * @param indexBytes the disk space of the key index on the node that has answered, which the total
+ *     does not include
  */
-public record Usage(Size total, boolean isComplete, Map<Integer, Size> segments) {
+public record Usage(
+        Size total,
+        boolean isComplete,
+        Map<Integer, Size> segments,
+        @ReportJson.OmitEmpty long indexBytes) {
+
+    /** Creates the usage of a partition without a key index. */
+    public Usage(Size total, boolean isComplete, Map<Integer, Size> segments) {
+        this(total, isComplete, segments, 0);
+    }
 
     /**
      * The size of some entries.

@@ -9,6 +9,7 @@ import io.walrus.protocol.internal.Fields;
 import io.walrus.protocol.internal.HashEntries;
 import io.walrus.protocol.internal.KafkaFlush;
 import io.walrus.protocol.internal.KafkaPin;
+import io.walrus.protocol.internal.KeyRunCommand;
 import io.walrus.protocol.internal.Quiesce;
 import io.walrus.protocol.internal.RollSegment;
 import java.util.List;
@@ -311,6 +312,8 @@ class RoundTripTest {
                 small.map(Command.Upgrade::new),
                 Arbitraries.of(true, false).map(Command.ClaimStore::new),
                 Combinators.combine(segment, offset).as(Quiesce::new),
+                Combinators.combine(topic, offset, offset, offset).as(KeyRunCommand::new),
+                topic.map(RecordCommand.DropKeyIndex::new),
                 Combinators.combine(topic, segment, offset, offset).as(KafkaFlush::new),
                 Combinators.combine(topic, segment, segment).as(KafkaPin::new),
                 Arbitraries.just(new Command.HasObject("owner/1/0/1-1-ab", 7)),

@@ -68,6 +68,15 @@ final class Commands {
         if (command instanceof InternalCommands.RecordDigest it) {
             return SegmentCommands.recordDigest(state, it);
         }
+        if (command instanceof InternalCommands.RecordGrowth it) {
+            return KeyCommands.recordGrowth(state, it);
+        }
+        if (command instanceof InternalCommands.KeepKeyIndex it) {
+            return KeyCommands.keepIndex(state, it);
+        }
+        if (command instanceof InternalCommands.DropKeyIndex it) {
+            return KeyCommands.dropIndex(state, it);
+        }
         if (command instanceof RestoreCommand it) {
             return onRestore(state, it);
         }

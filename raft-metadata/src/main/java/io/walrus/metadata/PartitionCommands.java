@@ -71,8 +71,23 @@ final class PartitionCommands {
         if (topic.partitions() != command.from()) {
             return wrongState(state, command.from() + " partitions", topic.partitions());
         }
-        return check(state, topic.replicas(), command.placements())
-                .orElseGet(() -> Commands.changed(grown(state, topic, command.placements())));
+        List<Placement> added = command.placements();
+        return check(state, topic.replicas(), added)
+                .orElseGet(
+                        () ->
+                                Commands.changed(
+                                        grown(
+                                                awaitingEnds(state, topic, added.size()),
+                                                topic,
+                                                added)));
+    }
+
+    private static ClusterMetadata awaitingEnds(
+            ClusterMetadata state, TopicMetadata topic, int added) {
+        int count = topic.partitions() + added;
+        return state.featureLevel() < FeatureLevel.INTEGRITY
+                ? state
+                : state.withEachPartition(topic, one -> one.withKeys(one.keys().grownTo(count)));
     }
 
     private static Optional<Transition> check(

@@ -40,6 +40,7 @@ import java.util.stream.Stream;
  *     empty
  * @param cursorCreators the creator of each named cursor that counts towards a share
  * @param catalog how much the catalog in the object store lists; see {@link CatalogCheckpoint#of}
+ * @param keys the ends at which the topic grew, and the state of the key index
  */
 public record TopicMetadata(
         String name,
@@ -60,7 +61,8 @@ public record TopicMetadata(
         long removedHoles,
         String creator,
         SortedMap<String, String> cursorCreators,
-        Optional<CatalogCheckpoint> catalog) {
+        Optional<CatalogCheckpoint> catalog,
+        KeyMetadata keys) {
 
     /** The maximum number of removed segments whose entry counts are remembered. */
     static final int REMOVED_MAX = 100;
@@ -76,6 +78,7 @@ public record TopicMetadata(
         Objects.requireNonNull(transactions, "transactions");
         Objects.requireNonNull(creator, "creator");
         Objects.requireNonNull(catalog, "catalog");
+        Objects.requireNonNull(keys, "keys");
         cursorCreators =
                 cursorCreators.isEmpty()
                         ? Collections.emptySortedMap()
@@ -90,6 +93,50 @@ public record TopicMetadata(
         if (segments.isEmpty()) {
             throw new IllegalArgumentException("a topic must have at least one segment: " + name);
         }
+    }
+
+    /** Creates a topic that has no recorded growth. */
+    public TopicMetadata(
+            String name,
+            long id,
+            List<SegmentMetadata> segments,
+            CursorPosition cursor,
+            SortedMap<String, CursorPosition> namedCursors,
+            ReadRule reads,
+            int replicas,
+            Optional<RetentionRule> retention,
+            List<Long> removedCounts,
+            int partitions,
+            SortedMap<String, String> settings,
+            Optional<TrimPoint> trim,
+            Optional<ProducerCheckpoint> producers,
+            Optional<CompactionState> compaction,
+            Optional<TransactionCheckpoint> transactions,
+            long removedHoles,
+            String creator,
+            SortedMap<String, String> cursorCreators,
+            Optional<CatalogCheckpoint> catalog) {
+        this(
+                name,
+                id,
+                segments,
+                cursor,
+                namedCursors,
+                reads,
+                replicas,
+                retention,
+                removedCounts,
+                partitions,
+                settings,
+                trim,
+                producers,
+                compaction,
+                transactions,
+                removedHoles,
+                creator,
+                cursorCreators,
+                catalog,
+                KeyMetadata.NONE);
     }
 
     /** Creates a topic that has no catalog. */
@@ -342,6 +389,11 @@ public record TopicMetadata(
 
     TopicMetadata withSettings(SortedMap<String, String> next) {
         return edited(draft -> draft.settings = next);
+    }
+
+    /** Returns this topic with another state for reads by key. */
+    public TopicMetadata withKeys(KeyMetadata next) {
+        return edited(draft -> draft.keys = next);
     }
 
     TopicMetadata withTrim(TrimPoint next) {
@@ -790,6 +842,7 @@ public record TopicMetadata(
         String creator = TopicMetadata.this.creator;
         SortedMap<String, String> cursorCreators = TopicMetadata.this.cursorCreators;
         Optional<CatalogCheckpoint> catalog = TopicMetadata.this.catalog;
+        KeyMetadata keys = TopicMetadata.this.keys;
 
         TopicMetadata build() {
             return new TopicMetadata(
@@ -811,7 +864,8 @@ public record TopicMetadata(
                     removedHoles,
                     creator,
                     cursorCreators,
-                    catalog);
+                    catalog,
+                    keys);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.walrus.metadata;
 
+import io.walrus.metadata.internal.InternalCommands;
 import java.util.Collections;
 import java.util.Objects;
 import java.util.Optional;
@@ -70,6 +71,7 @@ public record ViewChange(ClusterMetadata view, Optional<Set<String>> topics) {
                 || command instanceof MetadataCommand.SetRetention
                 || command instanceof PartitionCommand.CreatePartitionedTopic
                 || command instanceof PartitionCommand.AddPartitions
-                || command instanceof PartitionCommand.ChangeSettings;
+                || command instanceof PartitionCommand.ChangeSettings
+                || command instanceof InternalCommands.DropKeyIndex;
     }
 }

@@ -26,6 +26,7 @@ import picocli.CommandLine;
             TopicExportCommand.class,
             TopicImportCommand.class,
             TopicRetentionCommand.class,
-            TopicConfigCommand.class
+            TopicConfigCommand.class,
+            TopicDropIndexCommand.class
         })
 public final class TopicCommand extends Subcommand.Parent {}

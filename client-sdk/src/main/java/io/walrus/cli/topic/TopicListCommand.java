@@ -82,6 +82,10 @@ final class TopicListCommand extends ServerCommand implements Runnable {
                         .numbers("LOCAL")
                         .numbers("REMOTE")
                         .numbers("TO-UPLOAD")
+                        .numbers("KEY-INDEX")
+                        .showOnlyIf(
+                                usage.values().stream().anyMatch(one -> one.indexBytes() > 0),
+                                "KEY-INDEX")
                         .showOnlyIf(isReplicated, "REPLICAS", "MISSING")
                         .showOnlyIf(states.size() > topics.size(), "PARTITIONS")
                         .showOnlyIf(isCompressed, "SIZE", "STORED")
@@ -92,7 +96,13 @@ final class TopicListCommand extends ServerCommand implements Runnable {
                             partitions.keySet().stream().mapToLong(entries::get).sum()
                                     + (open.keySet().containsAll(partitions.keySet()) ? "" : "+");
                     Optional<Usage.Size> size = TopicStates.size(partitions.keySet(), usage);
-                    addRow(table, name, List.copyOf(partitions.values()), count, size);
+                    long indexBytes =
+                            partitions.keySet().stream()
+                                    .filter(usage::containsKey)
+                                    .map(usage::get)
+                                    .mapToLong(Usage::indexBytes)
+                                    .sum();
+                    addRow(table, name, List.copyOf(partitions.values()), count, size, indexBytes);
                 });
         return table.text();
     }
@@ -102,7 +112,8 @@ final class TopicListCommand extends ServerCommand implements Runnable {
             String name,
             List<TopicState> states,
             String entries,
-            Optional<Usage.Size> size) {
+            Optional<Usage.Size> size,
+            long indexBytes) {
         String leaders =
                 states.stream()
                         .map(TopicState::leaderNode)
@@ -126,7 +137,8 @@ final class TopicListCommand extends ServerCommand implements Runnable {
                 size.map(Usage.Size::storedBytes).map(ByteSize::text).orElse(null),
                 tiers.map(Tiers::localBytes).map(ByteSize::text).orElse(null),
                 tiers.map(Tiers::remoteBytes).map(ByteSize::text).orElse(null),
-                tiers.map(Tiers::pendingBytes).map(ByteSize::text).orElse(null));
+                tiers.map(Tiers::pendingBytes).map(ByteSize::text).orElse(null),
+                ByteSize.text(indexBytes));
     }
 
     /** Compaction merges segments, so their numbers have gaps. */

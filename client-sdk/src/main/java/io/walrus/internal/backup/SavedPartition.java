@@ -2,12 +2,14 @@ package io.walrus.internal.backup;
 
 import io.walrus.internal.JsonDocument;
 import io.walrus.internal.JsonDocument.UnknownKeys;
+import io.walrus.internal.report.GrowthReport;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.report.ReportJson.OmitEmpty;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * The metadata of a partition, as {@link BackupCommand.Snapshot} returns it, a manifest stores it,
@@ -18,6 +20,7 @@ import java.util.Optional;
  * @param isRenamed whether the restore command has given the topic another name
  * @param featureLevel the level that a cluster needs to understand the entries, or 0 if the other
  *     keys imply it. Releases before 0.7.0 only preserve it
+ * @param growthEnds the partition's entry in {@link GrowthReport#growthEnds}
  */
 public record SavedPartition(
         String name,
@@ -36,6 +39,7 @@ public record SavedPartition(
         Optional<Transactions> transactions,
         @OmitEmpty boolean isRenamed,
         @OmitEmpty int featureLevel,
+        @OmitEmpty Map<Integer, Long> growthEnds,
         UnknownKeys unknown)
         implements JsonDocument {
 
@@ -123,6 +127,22 @@ public record SavedPartition(
                 transactions,
                 isRenamed,
                 featureLevel,
+                growthEndsWith(partitions),
                 unknown);
+    }
+
+    /**
+     * The topic may have grown after this partition was saved, so the restored leader has to record
+     * its end.
+     */
+    private Map<Integer, Long> growthEndsWith(int count) {
+        if (count <= partitions
+                || growthEnds.isEmpty()
+                || growthEnds.containsValue(GrowthReport.PENDING)) {
+            return growthEnds;
+        }
+        var ends = new TreeMap<>(growthEnds);
+        ends.put(partitions + 1, GrowthReport.PENDING);
+        return ends;
     }
 }

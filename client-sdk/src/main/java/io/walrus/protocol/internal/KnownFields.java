@@ -17,6 +17,12 @@ public final class KnownFields {
     /** Selects a copy that a node has moved aside, by the number that ASIDE has listed. */
     public static final Field<Long> SET_ASIDE_COPY = declare(Field.number("copy"));
 
+    /**
+     * The number of partitions by which the sender has chosen the partition of an append of
+     * records, or of a read by key. The request is refused if the topic has another number.
+     */
+    public static final Field<Long> PARTITIONS = declare(Field.number("partitions"));
+
     /** The identity that the sender knows for the segment that its request names. */
     public static final Field<Long> SEGMENT_IDENTITY = declare(Field.number("node.identity"));
 

@@ -108,7 +108,7 @@ public final class KeysBench {
             checked(topic.readKey(key(1), 1).entries().size());
         }
         compare(
-                "The same after a trim, without copies in the index | µs",
+                "The same after a trim | µs",
                 seconds -> cpuMicros(large, MANY_KEYS, 1, seconds),
                 seconds -> cpuMicros(small, FEW_KEYS, 1, seconds));
         out.printf(

@@ -52,9 +52,10 @@ final class ModuleMap {
             internal.wire           :
             protocol                : internal.wire
             report                  : internal protocol
-            internal.backup         : internal protocol report
+            internal.report         : report
+            internal.backup         : internal internal.report protocol report
             client.common           : internal protocol
-            client                  : client.common internal internal.wire protocol report
+            client                  : client.common internal internal.report internal.wire protocol report
             client.connection       : client client.common internal internal.wire protocol report
             client.VerbClient       : client.common client.connection internal internal.wire protocol report
             client.bus              : client internal protocol report
@@ -127,7 +128,7 @@ final class ModuleMap {
             node.observe.status     : client internal metadata metadata.raft node.observe node.observe.health node.operation.group node.operation.kafkagroup node.operation.transaction node.peer node.security node.segment.compaction node.segment.read node.segment.replica node.segment.retention node.segment.scrub node.storage.* node.task protocol report wal
             node.observe.event      : client metadata metadata.raft node.observe protocol report wal
             node.observe.metrics    : client metadata metadata.raft node.observe.event node.observe.health node.observe.status node.operation.group node.operation.transaction node.security node.segment.compaction node.segment.scrub node.storage.* node.task protocol report wal
-            node.observe.report     : client internal metadata metadata.raft node.observe node.observe.health node.observe.status node.storage.* node.task protocol report wal
+            node.observe.report     : client internal internal.report metadata metadata.raft node.observe node.observe.health node.observe.status node.storage.* node.task protocol report wal
             node.observe.page       : client metadata metadata.raft node.observe node.observe.event node.observe.health node.observe.metrics node.observe.report node.observe.status node.operation.coordinator node.operation.group node.operation.kafkagroup node.operation.plane node.operation.transaction node.operation.transaction.participant node.routing node.security.access node.segment node.segment.read node.storage.* node.task protocol report wal
             node.adapter.verb       : client internal internal.backup internal.wire metadata metadata.lease node.operation.append node.operation.backup node.operation.coordinator node.operation.cursor node.operation.group node.operation.kafkagroup node.operation.plane node.operation.routed node.operation.topic node.operation.transaction node.operation.transaction.participant node.operation.upgrade node.peer node.routing node.routing.wait node.segment node.segment.read node.segment.replica node.segment.retention node.segment.scrub node.segment.tiering node.storage.* node.task protocol report
             node.adapter.membership : internal.wire metadata metadata.lease metadata.raft node.adapter.verb node.operation.upgrade node.segment node.segment.drain node.segment.replica node.storage node.storage.format node.storage.read node.task protocol report

@@ -219,7 +219,9 @@ final class ScriptedCopiedStoreTest {
                         0,
                         RetentionRule.EVERYTHING);
         var start = new TrimPoint(0, CursorPosition.START);
-        var catalog = new PartitionCatalog(owner, List.of(), topic, 0, false, start, List.of(row));
+        var catalog =
+                new PartitionCatalog(
+                        owner, List.of(), topic, 0, false, start, List.of(row), new TreeMap<>());
         store.create(new CatalogKey(owner, id, 1, random).toString(), catalog.encode());
     }
 

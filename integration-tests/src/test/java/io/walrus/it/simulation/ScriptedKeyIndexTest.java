@@ -16,12 +16,15 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.protocol.UsageCommand;
 import io.walrus.protocol.Verb;
 import io.walrus.wal.Backend;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -163,58 +166,88 @@ final class ScriptedKeyIndexTest {
                 });
     }
 
-    /** Only the leader knows that no loss has shortened its segment. */
     @Test
-    void copiesReplaceTheReadsOfSealedSegmentsOnly() {
+    void everyReplicaIsReadyToLeadAfterRepeatedLoads() {
         run(
                 3,
                 script -> {
-                    script.clients.insist(new Command.Replicas(TOPIC, 1));
-                    append(script, Collections.nCopies(KEYS, "first"));
-                    var holders = new ArrayList<Machine>();
-                    for (int segment = 0; segment < 2; segment++) {
-                        script.clients.insist(new Command.Roll(TOPIC));
-                        time.runFor(200);
-                        appendRounds(script, 1);
-                        holders.addAll(script.replicas());
+                    appendRounds(script, 45);
+                    long whole = load(script, script.replicas().get(0), "absent").scannedBytes();
+                    assertThat(script.cluster.serving())
+                            .filteredOn(node -> indexBytes(node) > 0)
+                            .as("after one load")
+                            .hasSize(1);
+
+                    loadRepeatedly(script);
+                    appendRounds(script, 12);
+                    time.runFor(1_000);
+                    script.cluster
+                            .serving()
+                            .forEach(node -> node.refusePeers(Verb.READKEY, ErrorCode.NO_COMMAND));
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    for (Machine machine : script.cluster.machines) {
+                        assertThat(load(script, machine, "absent").scannedBytes())
+                                .isLessThan(whole / 45);
+                        assertThat(load(script, machine, "key-42").offsets())
+                                .isEqualTo(offsetsOf(42, 57));
                     }
-                    Machine reader = indexAtAnotherNode(script, holders);
-                    holders.forEach(Machine::cutPower);
-
-                    var read = (RecordCommand.ReadKey) request("key-42", 0);
-                    Future<Reply> reply =
-                            script.clients.connect(reader).send(new RecordCommand.History(read));
-                    KeyPage page = KeyPage.of(script.clients.await(reply));
-                    assertThat(KeyLoads.offsetsIn(page)).containsExactly(142L);
-                    assertThat(page.isAtEnd()).isFalse();
                 });
     }
 
     @Test
-    void copyDoesNotOutliveItsTrimmedRecord() {
+    void dropFreesTheIndexOfEveryNode() {
         run(
-                1,
+                3,
                 script -> {
-                    appendRounds(script, 30);
-                    load(script, "absent");
-                    List<String> withCopies = indexStreams(script);
-                    script.clients.insist(new RecordCommand.Trim(TOPIC, 1));
-                    time.runFor(5_000);
-                    assertThat(withCopies).isNotEmpty();
+                    appendRounds(script, 45);
+                    loadRepeatedly(script);
+                    assertThat(script.cluster.serving()).allMatch(node -> indexBytes(node) > 0);
+                    assertThat(script.clients.insist(new UsageCommand(TOPIC)))
+                            .asString()
+                            .contains("index_bytes");
+                    Machine absent = script.replicas().get(2);
+                    absent.cutPower();
+
+                    script.clients.insist(new RecordCommand.DropKeyIndex(TOPIC));
+                    absent.start();
+                    appendRounds(script, 12);
+                    time.runFor(10_000);
+
                     assertThat(indexStreams(script)).isEmpty();
+                    assertThat(load(script, "key-42").offsets()).isEqualTo(offsetsOf(42, 57));
                 });
     }
 
     @Test
-    void copyDoesNotOutliveItsCompactedRecord() {
-        run(
-                1,
-                script -> {
-                    appendRounds(script, 2);
-                    assertThat(load(script, "key-42").offsets()).containsExactly(42L, 142L);
-                    script.compact();
-                    time.runFor(20_000);
-                    assertThat(load(script, "key-42").offsets()).containsExactly(142L);
+    void replicasCopyThePostingsOfOffloadedHistory() {
+        TieredScript.run(
+                time,
+                tiered -> {
+                    Script script = tiered.script;
+                    tiered.cluster.levels.upgrade(FeatureLevel.NEWEST);
+                    appendRounds(script, 20);
+                    tiered.offload(17);
+                    tiered.awaitManifest();
+                    Machine leader = script.replicas().get(0);
+                    Set<String> objects = Set.copyOf(tiered.store.keys());
+                    var downloaders = new HashSet<Integer>();
+                    tiered.store.afterRequest =
+                            (node, request) -> {
+                                // An upload reads the marker, and verifies its own object.
+                                if (objects.contains(request.replace("reads ", ""))
+                                        && !request.endsWith("/cluster")) {
+                                    downloaders.add(node);
+                                }
+                            };
+
+                    loadRepeatedly(script);
+
+                    for (Machine replica : script.replicas()) {
+                        assertThat(load(script, replica, "absent").scannedBytes()).isZero();
+                    }
+                    assertThat(downloaders).containsExactly(leader.id);
+                    assertThat(load(script, script.replicas().get(1), "key-42").offsets())
+                            .isEqualTo(offsetsOf(42, 20));
                 });
     }
 
@@ -255,6 +288,17 @@ final class ScriptedKeyIndexTest {
                                 .isEqualTo(offsetsOf(42, 20));
                     }
                 });
+    }
+
+    private void loadRepeatedly(Script script) {
+        for (int count = 0; count < 16; count++) {
+            load(script, script.replicas().get(0), "absent");
+        }
+        time.runFor(10_000);
+    }
+
+    private static long indexBytes(Node node) {
+        return node.plane().observed().keys().diskBytes();
     }
 
     /** Returns a node that has scanned the holders' segments itself. */

@@ -274,6 +274,11 @@ final class RunningNodeStatus implements NodeStatus, HealthCheck.Member {
     }
 
     @Override
+    public long keyIndexBytes() {
+        return wiring.observed().map(plane -> plane.keys().diskBytes()).orElse(0L);
+    }
+
+    @Override
     public PackReport packing() {
         return wiring.observed()
                 .map(plane -> plane.packer().report())

@@ -251,13 +251,7 @@ public final class SegmentStore {
                         packed.descriptions().cache(),
                         options.packing().blockBytes(),
                         new KeyIndex.Host(
-                                workers,
-                                scheduler,
-                                clock,
-                                failingWork,
-                                disk::fault,
-                                disk::hasRoomFor,
-                                saturation));
+                                workers, scheduler, clock, failingWork, disk::fault, saturation));
         this.sizes = new SegmentSizes(wal, stored, replicas);
         this.scrubs = new ScrubStore(wal, packed, replicas);
         this.setAside = new SetAsideCopies(wal, events.naming(), stored, this);

@@ -4,12 +4,19 @@ import static io.walrus.node.NodeFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.client.BlockingTopic;
 import io.walrus.client.Codec;
+import io.walrus.client.KeyDecision;
 import io.walrus.client.KeyHistory;
+import io.walrus.client.KeyHistoryPage;
+import io.walrus.client.OffsetConflictException;
 import io.walrus.client.RecordPlace;
 import io.walrus.client.TopicOptions;
 import io.walrus.client.TypedEntry;
@@ -18,7 +25,9 @@ import io.walrus.client.WalrusClient;
 import io.walrus.node.NodeFixture;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.Verb;
 import io.walrus.report.TopicState;
 import java.nio.file.Path;
@@ -27,6 +36,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -35,6 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** A typed topic creates itself, and runs commands on an aggregate, on a real node. */
 final class DecideTest {
@@ -179,6 +191,99 @@ final class DecideTest {
     }
 
     @Test
+    void longHistoryIsReadInPagesAcrossAGrowth() {
+        await(events.create(2));
+        String key = keyThatMoves();
+        appendRange(key, 0, 30_000);
+        KeyHistoryPage<TypedEntry<String, Integer>> page = await(events.readKeyPage(key, 0));
+        assertThat(page.isLast()).isFalse();
+        await(app.client.setPartitions(name, 4));
+        appendRange(key, 30_000, 50_000);
+
+        var values = new ArrayList<>(page.entries().stream().map(TypedEntry::value).toList());
+        while (!page.isLast()) {
+            page = await(events.readKeyPage(key, page.nextOffset()));
+            page.entries().forEach(entry -> values.add(entry.value()));
+        }
+        assertThat(values).isEqualTo(IntStream.range(0, 50_000).boxed().toList());
+        long end = page.nextOffset();
+        await(events.appendIfUnchanged(key, await(events.readKeyPage(key, end)).nextOffset(), -1));
+        assertThatThrownBy(() -> await(events.appendIfUnchanged(key, end, -2)))
+                .isInstanceOf(OffsetConflictException.class);
+    }
+
+    @Test
+    void decisionContinuesFromItsSnapshotAcrossAGrowthAndSeesHeaders() {
+        await(events.create());
+        String key = keyThatMoves();
+        appendRange(key, 0, 30_000);
+        BiFunction<Integer, TypedEntry<String, Integer>, Integer> count =
+                (seen, entry) -> seen + 1 + 1_000_000 * entry.raw().headers().size();
+        Function<Integer, List<TopicRecord>> note =
+                seen -> List.of(events.record(key, seen).withHeader("cause", "test"));
+
+        KeyDecision<Integer> first = await(events.decide(key, 0, 0, count, note));
+        await(app.client.setPartitions(name, 4));
+        await(events.append(key, 0));
+        BlockingTopic<String, Integer> blocking =
+                app.client.blocking().topic(name, Codec.string(), Codec.json(Integer.class));
+        KeyDecision<Integer> second =
+                blocking.decide(key, first.state(), first.nextOffset(), count, note);
+
+        assertThat(first.state()).isEqualTo(30_000);
+        assertThat(second.state()).isEqualTo(1_030_002);
+        assertThat(second.appended()).isEqualTo(note.apply(1_030_002));
+    }
+
+    @Test
+    void decisionContinuesAfterATrimIfItAcceptsWhatRemains() {
+        await(events.create());
+        appendRange("ada", 0, 30_000);
+        await(app.client.trim(name, 10));
+        Function<Long, Future<KeyDecision<Integer>>> from =
+                offset ->
+                        events.decide(
+                                "ada",
+                                0,
+                                offset,
+                                (seen, entry) -> seen + 1,
+                                seen -> List.of(events.record("ada", seen)));
+
+        assertThatThrownBy(() -> await(from.apply(0L)))
+                .hasMessageContaining("KeyHistory.REMAINING");
+        assertThat(await(from.apply(KeyHistory.REMAINING)).state()).isEqualTo(29_990);
+    }
+
+    @Test
+    void nodeWarnsOnceOfAKeyThatNoLoadCanFind() {
+        await(events.create(2));
+        String moved = keyThatMoves();
+        await(events.append(moved, 1));
+        await(app.client.setPartitions(name, 4));
+        int own = Partitioner.ofKey(Buffer.buffer(moved), 4);
+        String foreign = name + "@" + (5 - own);
+        await(app.client.appendRecord(foreign, events.record(moved, 2)));
+        var logger = (Logger) LoggerFactory.getLogger("io.walrus.node.segment.read");
+        var logged = new ListAppender<ILoggingEvent>();
+        logged.start();
+        logger.addAppender(logged);
+        try {
+            for (int load = 0; load < 2; load++) {
+                await(events.readKey(moved));
+                await(app.client.readKey(foreign, Buffer.buffer("other"), 0));
+            }
+        } finally {
+            logger.detachAppender(logged);
+        }
+
+        assertThat(logged.list)
+                .map(ILoggingEvent::getFormattedMessage)
+                .singleElement()
+                .asString()
+                .contains("offset 0 of " + foreign, "partition " + own, "murmur2_random");
+    }
+
+    @Test
     void blockingDeciderRunsOnItsCallerAndMayRefuse() {
         BlockingTopic<String, Integer> blocking =
                 app.client.blocking().topic(name, Codec.string(), Codec.json(Integer.class));
@@ -221,6 +326,23 @@ final class DecideTest {
                                                                 : 0))
                                 .onComplete(decided));
         assertThat(await(decided.future())).containsExactly(1);
+    }
+
+    private void appendRange(String key, int from, int to) {
+        await(
+                events.appendAll(
+                        IntStream.range(from, to)
+                                .mapToObj(value -> events.record(key, value))
+                                .toList()));
+    }
+
+    /** Returns a key of a partition that only a topic with four has. */
+    private static String keyThatMoves() {
+        return IntStream.range(0, 100)
+                .mapToObj(n -> "key-" + n)
+                .filter(key -> Partitioner.ofKey(Buffer.buffer(key), 4) >= 2)
+                .findFirst()
+                .orElseThrow();
     }
 
     private TypedTopic<String, Integer> topicOf(WalrusClient client) {

@@ -14,6 +14,7 @@ import io.walrus.client.KeyHistory;
 import io.walrus.client.OffsetConflictException;
 import io.walrus.client.RecordPlace;
 import io.walrus.client.TypedEntry;
+import io.walrus.client.TypedTopic;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.node.CliResult;
@@ -21,8 +22,10 @@ import io.walrus.node.ThreeNodes;
 import io.walrus.protocol.Partitioner;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -78,6 +81,102 @@ final class GrownTopicTest {
         BlockingTopic<String, String> newcomer = topicOf(connect());
         assertThat(KEYS)
                 .allSatisfy(key -> assertThat(valuesOf(newcomer.readKey(key))).isEqualTo(expected));
+    }
+
+    /** No writer is told of the growth, and none waits for an answer before its next append. */
+    @Test
+    void pipelinedAppendsKeepTheirOrderWhileTheTopicGrows() {
+        growTo(1);
+        List<WalrusClient> writers =
+                List.of(connect(), embedded(), connect(options -> options.setStoredOnce(false)));
+        WalrusClient operator = connect();
+        var appends = new ArrayList<Future<?>>();
+        var expected = new ArrayList<String>();
+        for (int round = 0; round < 250; round++) {
+            if (round % 50 == 25) {
+                await(appends.get(appends.size() / 2));
+                await(operator.setPartitions(name, List.of(2, 3, 4, 6, 12).get(round / 50)));
+            }
+            String event = "event " + round;
+            expected.add(event);
+            for (int writer = 0; writer < writers.size(); writer++) {
+                TypedTopic<String, String> topic = topicOf(writers.get(writer)).async();
+                appends.add(
+                        topic.appendAll(
+                                KEYS.subList(8 * writer, 8 * writer + 8).stream()
+                                        .map(key -> topic.record(key, event))
+                                        .toList()));
+            }
+        }
+        await(Future.all(appends));
+
+        BlockingTopic<String, String> reader = topicOf(connect());
+        assertThat(KEYS)
+                .allSatisfy(key -> assertThat(valuesOf(reader.readKey(key))).isEqualTo(expected));
+    }
+
+    @Test
+    void appendOrTransactionOfAnUninformedClientFollowsTheDecisionOfAnother() {
+        growTo(2);
+        WalrusClient idle = connect();
+        WalrusClient transacting = connect();
+        topicOf(idle).append(MOVING, "1");
+        topicOf(transacting).append(MOVING, "2");
+        growTo(4);
+
+        topicOf(connect()).decide(MOVING, history -> List.of("3"));
+        topicOf(idle).append(MOVING, "4");
+        await(transacting.transaction(tx -> topicOf(transacting).async().append(tx, MOVING, "5")));
+
+        topicOf(idle).decide(MOVING, history -> List.of("6"));
+        assertThat(valuesOf(topicOf(connect()).readKey(MOVING)))
+                .containsExactly("1", "2", "3", "4", "5", "6");
+    }
+
+    @Test
+    void offsetOfAKeyWithoutEventsIsRefusedAfterItHasMoved() {
+        growTo(2);
+        BlockingTopic<String, String> former = topicOf(connect()).partitionOf(MOVING);
+        former.appendAll(Collections.nCopies(20, former.record("other", "unrelated")));
+        long snapshot = topicOf(connect()).readKey(MOVING).nextOffset();
+        growTo(4);
+        BlockingTopic<String, String> orders = topicOf(connect());
+        orders.decide(MOVING, history -> List.of("placed"));
+        long newer = orders.readKey(MOVING).nextOffset();
+        orders.partitionOf(MOVING)
+                .appendAll(Collections.nCopies(30, orders.record("other", "unrelated")));
+
+        assertThatThrownBy(() -> topicOf(connect()).readKey(MOVING, snapshot))
+                .hasMessageContaining("discard the snapshot");
+        assertThatThrownBy(() -> topicOf(connect()).appendIfUnchanged(MOVING, snapshot, "again"))
+                .isInstanceOf(OffsetConflictException.class);
+        assertThat(topicOf(connect()).readKey(MOVING, newer).entries()).isEmpty();
+    }
+
+    @Test
+    void partitionThatWasEmptyWhenTheTopicGrewAffectsNoOtherKey() {
+        growTo(1);
+        growTo(4);
+        WalrusClient client = connect();
+        BlockingTopic<String, String> first =
+                client.blocking().topic(name + "@0", Codec.string(), Codec.string());
+        topicOf(client).append(MOVING, "placed");
+        first.appendAll(Collections.nCopies(5, first.record("other", "unrelated")));
+        await(client.trim(name + "@0", 3));
+        first.append(MOVING, "from a client that sends no number");
+        Promise<RecordPlace> appended = Promise.promise();
+        Promise<Void> commit = Promise.promise();
+        client.transaction(
+                tx ->
+                        first.async()
+                                .append(tx, "other", "open")
+                                .onComplete(appended)
+                                .compose(place -> commit.future()));
+        await(appended.future());
+
+        assertThat(topicOf(connect()).decide(MOVING, history -> List.of("saw " + history.size())))
+                .containsExactly("saw 2");
+        commit.complete();
     }
 
     @Test
@@ -193,9 +292,15 @@ final class GrownTopicTest {
     }
 
     private static WalrusClient connect() {
+        return connect(options -> options);
+    }
+
+    private static WalrusClient connect(UnaryOperator<WalrusClientOptions> change) {
         return WalrusClient.create(
                 vertx,
-                new WalrusClientOptions().setAddresses("127.0.0.1:" + nodes.node(2).clientPort()));
+                change.apply(
+                        new WalrusClientOptions()
+                                .setAddresses("127.0.0.1:" + nodes.node(2).clientPort())));
     }
 
     private static CliResult cli(String line) {

@@ -20,6 +20,7 @@ import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.BaseJsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -363,6 +364,14 @@ public final class MetadataCodec {
                                 if (type.getBeanClass() == CompactionState.class) {
                                     return new DefaultingReader(
                                             fields, "identity", LongNode.valueOf(0));
+                                }
+                                // The catalogs in an object store have this field too.
+                                if (type.findProperties().stream()
+                                        .anyMatch(field -> field.getName().equals("growthEnds"))) {
+                                    return new DefaultingReader(
+                                            fields,
+                                            "growthEnds",
+                                            JsonNodeFactory.instance.objectNode());
                                 }
                                 return type.getBeanClass() == NodeMetadata.class
                                         ? new DefaultingReader(

@@ -8,6 +8,7 @@ import io.walrus.metadata.CatalogCheckpoint;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.KeyMetadata;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.ProducerCheckpoint;
 import io.walrus.metadata.ReadRule;
@@ -80,6 +81,7 @@ final class TopicParser {
         String creator = "";
         SortedMap<String, String> cursorCreators = Collections.emptySortedMap();
         Optional<CatalogCheckpoint> catalog = Optional.empty();
+        KeyMetadata keys = KeyMetadata.NONE;
         expect(JsonToken.START_OBJECT);
         while (nextField()) {
             switch (parser.currentName()) {
@@ -102,6 +104,7 @@ final class TopicParser {
                 case "creator" -> creator = text();
                 case "cursorCreators" -> cursorCreators = map(this::text);
                 case "catalog" -> catalog = optional(CatalogCheckpoint.class);
+                case "keys" -> keys = optional(KeyMetadata.class).orElse(keys);
                 default -> throw unknownField();
             }
         }
@@ -124,7 +127,8 @@ final class TopicParser {
                 removedHoles,
                 creator,
                 cursorCreators,
-                catalog);
+                catalog,
+                keys);
     }
 
     @SuppressWarnings("NullableOptional") // Null is a missing field, and empty is a JSON null.

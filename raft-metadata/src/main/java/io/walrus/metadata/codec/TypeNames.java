@@ -10,6 +10,7 @@ import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.Identities;
 import io.walrus.metadata.KafkaAddress;
+import io.walrus.metadata.KeyMetadata;
 import io.walrus.metadata.ListenerAddresses;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataCommand;
@@ -117,7 +118,9 @@ final class TypeNames {
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) long removedHoles,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) String creator,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<String, String> cursorCreators,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CatalogCheckpoint> catalog) {}
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CatalogCheckpoint> catalog,
+            @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = Default.class)
+                    KeyMetadata keys) {}
 
     /** A store without claims and deletions is written as level 10 wrote it. */
     record OfTiering(
@@ -132,6 +135,7 @@ final class TypeNames {
             // The first feature level, or a single partition.
             return Integer.valueOf(1).equals(value)
                     || value == Loss.NONE
+                    || KeyMetadata.NONE.equals(value)
                     || RetentionRule.EVERYTHING.equals(value)
                     || AccessPolicy.NONE.equals(value)
                     || Identities.EMPTY.equals(value)

@@ -25,6 +25,8 @@
  *   <li>{@code compacted}, of a segment: Its generation, its numbers of records and tombstones, and
  *       its parts.
  *   <li>{@code compaction}, of a partition: The latest pass, the cleaned offset and up to 16 marks.
+ *   <li>{@code keys}, of a partition: Its ends at the growths of its topic, and the state of its
+ *       key index.
  *   <li>{@code identity}, of a segment or a running pass: The number with which replicas label
  *       their copies.
  *   <li>{@code digest}, of a segment: The digest of its entries, once a scrub has recorded it.

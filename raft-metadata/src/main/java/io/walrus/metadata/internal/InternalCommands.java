@@ -56,6 +56,72 @@ public final class InternalCommands {
         }
     }
 
+    /**
+     * Records where a partition ended once its leader knew of this many partitions. It changes
+     * nothing if the ends of all growths up to that number are recorded.
+     */
+    public record RecordGrowth(String topic, long topicId, int partitions, long end)
+            implements MetadataCommand.Internal {
+        public RecordGrowth {
+            Objects.requireNonNull(topic, "topic");
+            if (end < 0) {
+                throw new IllegalArgumentException("the end must be at least 0, got " + end);
+            }
+        }
+
+        @Override
+        public Optional<String> about() {
+            return Optional.of(topic);
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.INTEGRITY;
+        }
+    }
+
+    /**
+     * Makes a partition's replicas keep their key indexes up to date, unless the index has been
+     * dropped since the proposer saw {@code indexDrops}.
+     */
+    public record KeepKeyIndex(String topic, long topicId, long indexDrops)
+            implements MetadataCommand.Internal {
+        public KeepKeyIndex {
+            Objects.requireNonNull(topic, "topic");
+        }
+
+        @Override
+        public Optional<String> about() {
+            return Optional.of(topic);
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.INTEGRITY;
+        }
+    }
+
+    /**
+     * Makes all nodes delete the key indexes of a whole topic, unless they have been dropped since
+     * the proposer saw {@code indexDrops} in the first partition.
+     */
+    public record DropKeyIndex(String topic, long topicId, long indexDrops)
+            implements MetadataCommand.Internal {
+        public DropKeyIndex {
+            Objects.requireNonNull(topic, "topic");
+        }
+
+        @Override
+        public Optional<String> about() {
+            return Optional.of(topic);
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.INTEGRITY;
+        }
+    }
+
     private InternalCommands() {}
 
     /** Returns the records that the codec has to know. */

@@ -29,6 +29,8 @@ import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.PartitionFence;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -61,15 +63,25 @@ final class AppendBatcher {
      * @param producer the id of the producer that numbers them; -1: they have no numbers
      * @param topicId the only incarnation of the topic that may store them; 0: any
      * @param isRecords the entries are encoded records
+     * @param partitions see {@link AppendRequest#partitions}
      */
     private record Destination(
-            String topic, int segment, long producer, long topicId, boolean isRecords) {
+            String topic,
+            int segment,
+            long producer,
+            long topicId,
+            boolean isRecords,
+            int partitions) {
+        Destination(String topic, int segment, long producer, long topicId, boolean isRecords) {
+            this(topic, segment, producer, topicId, isRecords, 0);
+        }
+
         static Destination of(String topic, int segment) {
             return new Destination(topic, segment, ProducerSequence.NONE.producer(), 0, false);
         }
 
         Destination in(String storedName) {
-            return new Destination(storedName, segment, producer, topicId, isRecords);
+            return new Destination(storedName, segment, producer, topicId, isRecords, partitions);
         }
     }
 
@@ -133,11 +145,11 @@ final class AppendBatcher {
         } else if (request instanceof Command.AppendNumbered numbered) {
             addNumbered(numbered, topicIdOf(sent), index);
         } else if (request instanceof RecordCommand.Append records) {
-            addRecords(records, topicIdOf(sent), originOf(sent), index);
+            addRecords(records, sent, index);
         } else if (request instanceof RecordCommand.Conditional append) {
             sendConditional(append, topicIdOf(sent), index);
         } else if (request instanceof TransactionCommand.AppendRecords records) {
-            sendInTransaction(records, topicIdOf(sent), originOf(sent), index);
+            sendInTransaction(records, sent, index);
         } else if (isPeer && request instanceof BatchCommand.Append append) {
             addForwarded(sent, append, index);
         } else {
@@ -155,6 +167,13 @@ final class AppendBatcher {
 
     private static long topicIdOf(Command append) {
         return append instanceof PinnedCommand pinned ? pinned.topicId() : 0;
+    }
+
+    /** A client that names no partition takes the topic to have only one. */
+    private int partitionsOf(Command append) {
+        return isPeer || TopicName.hasPartition(((Command.OnTopic) append).topic())
+                ? PartitionFence.of(Fields.of(append))
+                : 1;
     }
 
     /** The node that received the batch from its client has validated it. */
@@ -180,13 +199,15 @@ final class AppendBatcher {
         } else if (append.producer() != 0) {
             first = new ProducerSequence(append.producer(), append.sequence(), originOf(command));
         }
+        boolean isRecords = form != WholeBatch.Form.ENTRIES;
         var to =
                 new Destination(
                         append.topic(),
                         append.segment(),
                         first.producer(),
                         topicIdOf(command),
-                        form != WholeBatch.Form.ENTRIES);
+                        isRecords,
+                        isRecords ? partitionsOf(command) : 0);
         AppendRequest request = request(to, first.sequence(), payloads, true).from(first.origin());
         sendWhole(
                 to.topic(),
@@ -306,10 +327,16 @@ final class AppendBatcher {
     }
 
     /** A Kafka batch is never joined, because its origin applies to that batch only. */
-    private void addRecords(
-            RecordCommand.Append append, long topicId, ProducerSequence.Origin origin, int index) {
-        ProducerSequence first = firstOf(append.producer(), append.sequence(), origin);
-        var to = new Destination(append.topic(), append.segment(), first.producer(), topicId, true);
+    private void addRecords(RecordCommand.Append append, Command sent, int index) {
+        ProducerSequence first = firstOf(append.producer(), append.sequence(), originOf(sent));
+        var to =
+                new Destination(
+                        append.topic(),
+                        append.segment(),
+                        first.producer(),
+                        topicIdOf(sent),
+                        true,
+                        partitionsOf(sent));
         if (append.entries().size() > 1 || first.isKafka()) {
             sendAll();
             List<ByteBuffer> records = stored(append.entries(), !first.isNone());
@@ -368,10 +395,7 @@ final class AppendBatcher {
     }
 
     private void sendInTransaction(
-            TransactionCommand.AppendRecords append,
-            long topicId,
-            ProducerSequence.Origin origin,
-            int index) {
+            TransactionCommand.AppendRecords append, Command sent, int index) {
         sendAll();
         TransactionalProducer producer = append.producer();
 
@@ -381,13 +405,14 @@ final class AppendBatcher {
                         true,
                         isPeer,
                         append.segment(),
-                        firstIn(producer, append.sequence(), origin),
-                        topicId,
+                        firstIn(producer, append.sequence(), originOf(sent)),
+                        topicIdOf(sent),
                         true);
         sendWhole(
                 append.topic(),
                 Verb.TXAPPEND,
-                request.in(new InTransaction.Sent(producer, append.joins())),
+                request.in(new InTransaction.Sent(producer, append.joins()))
+                        .routedBy(partitionsOf(sent)),
                 index);
     }
 
@@ -440,7 +465,14 @@ final class AppendBatcher {
         var first = new ProducerSequence(to.producer(), sequence);
         boolean isForwarded = isPeer || (!to.isRecords() && first.isNone() && to.segment() > 0);
         return new AppendRequest(
-                payloads, isAtomic, isForwarded, to.segment(), first, to.topicId(), to.isRecords());
+                        payloads,
+                        isAtomic,
+                        isForwarded,
+                        to.segment(),
+                        first,
+                        to.topicId(),
+                        to.isRecords())
+                .routedBy(to.partitions());
     }
 
     private static Reply replyOf(AppendResult result, int ahead, boolean asksPlace) {

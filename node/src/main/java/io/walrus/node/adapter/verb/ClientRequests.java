@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.verb;
 
+import io.walrus.internal.KeyPage;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
@@ -18,6 +19,7 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PreviewCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
+import io.walrus.protocol.internal.PartitionFence;
 import io.walrus.protocol.internal.Routing;
 import java.util.function.Consumer;
 
@@ -109,6 +111,9 @@ public final class ClientRequests {
             wholeTopics.answer(sent, requester, answer);
         } else if (sent.waitMillis() > 0) {
             waitUnlessGrown(sent, requester, answer);
+        } else if (KeyPage.isReplyTo(sent)) {
+            // This node may not know of a growth yet.
+            router.ask(PartitionFence.on(sent, 1), false, requester, answer);
         } else {
             router.ask(sent, false, requester, answer);
         }

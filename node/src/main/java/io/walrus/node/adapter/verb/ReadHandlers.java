@@ -1,5 +1,6 @@
 package io.walrus.node.adapter.verb;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.KeyPage;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.MetadataService;
@@ -16,6 +17,7 @@ import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.read.EntryCollector;
 import io.walrus.node.segment.read.EntryForm;
+import io.walrus.node.segment.read.KeyReads;
 import io.walrus.node.segment.read.KeyScan;
 import io.walrus.node.segment.read.PeerQuestion;
 import io.walrus.node.segment.read.ReadBatch;
@@ -42,7 +44,9 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TimestampCommand;
 import io.walrus.protocol.TransactionCommand;
+import io.walrus.protocol.internal.KeyRunCommand;
 import io.walrus.protocol.internal.KnownFields;
+import io.walrus.protocol.internal.PartitionFence;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -55,7 +59,7 @@ public final class ReadHandlers implements VerbTable.Feature {
 
     private final MetadataService metadata;
     private final SegmentReads stored;
-    private final KeyIndex keys;
+    private final KeyReads keys;
     private final SegmentReader segments;
     private final SegmentDumps dumps;
     private final RoutedReads reads;
@@ -63,7 +67,7 @@ public final class ReadHandlers implements VerbTable.Feature {
     public ReadHandlers(
             MetadataService metadata,
             SegmentReads stored,
-            KeyIndex keys,
+            KeyReads keys,
             SegmentReader segments,
             SegmentDumps dumps,
             RoutedReads reads) {
@@ -133,6 +137,7 @@ public final class ReadHandlers implements VerbTable.Feature {
                 (topic, it, call) -> readKey(topic, it.read(), true, call),
                 it -> it.read().maxBytes(),
                 (it, bytes) -> new RecordCommand.History(limited(it.read(), bytes)));
+        verbs.routed(KeyRunCommand.class, this::readKeyRun);
         verbs.routed(Command.Find.class, this::find);
         verbs.routed(Command.PlaceIn.class, this::placeIn);
         verbs.routed(
@@ -249,9 +254,22 @@ public final class ReadHandlers implements VerbTable.Feature {
             Call<Reply> call) {
         var request =
                 new KeyScan.Request(read.key(), read.fromOffset(), read.maxBytes(), spansSegments);
-        var scan = new KeyScan(segments, keys, topic, request);
+        int routedBy = PartitionFence.of(call.fields());
         call.completeWith(
-                scan.run(metadata.view(), call.isForwarded()).thenApply(KeyPage::toReply));
+                keys.read(topic, request, routedBy, call.isForwarded())
+                        .thenApply(KeyPage::toReply));
+    }
+
+    private void readKeyRun(TopicMetadata topic, KeyRunCommand read, Call<Reply> call) {
+        call.completeWith(
+                keys.index()
+                        .readRun(topic, read.topicOffset(), read.run(), read.firstEntry())
+                        .thenApply(part -> part.map(ReadHandlers::replyOf).orElse(Reply.empty())));
+    }
+
+    private static Reply replyOf(KeyIndex.RunPart part) {
+        return new Reply.Batch(
+                1, part.number(), part.entries().stream().map(Buffer::buffer).toList());
     }
 
     private void readTimed(TopicMetadata topic, Command.ReadTimed read, Call<Reply> call) {

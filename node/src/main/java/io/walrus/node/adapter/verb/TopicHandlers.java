@@ -70,6 +70,10 @@ public final class TopicHandlers implements VerbTable.Feature {
                 ReplyCodecs.DONE,
                 (topic, it) -> changes.setReads(topic, ReadRule.of(it.rule())));
         verbs.onAnyNode(
+                RecordCommand.DropKeyIndex.class,
+                ReplyCodecs.DONE,
+                (topic, it) -> changes.dropKeyIndex(topic));
+        verbs.onAnyNode(
                 ConfigCommand.class,
                 ReplyCodecs.DONE,
                 (topic, it) -> changes.configure(topic, it.settings()));

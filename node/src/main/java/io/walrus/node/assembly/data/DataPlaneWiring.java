@@ -55,6 +55,7 @@ import io.walrus.node.operation.kafkagroup.CommittedOffsets;
 import io.walrus.node.operation.plane.ReaderPositions;
 import io.walrus.node.operation.routed.EntryProbe;
 import io.walrus.node.operation.routed.GroupNode;
+import io.walrus.node.operation.routed.GrowthEnds;
 import io.walrus.node.operation.routed.LongPolls;
 import io.walrus.node.operation.routed.RoutedDataPlane;
 import io.walrus.node.operation.routed.RoutedGroups;
@@ -88,6 +89,7 @@ import io.walrus.node.segment.compaction.CleanerOptions;
 import io.walrus.node.segment.drain.Drain;
 import io.walrus.node.segment.drain.NodeMonitor;
 import io.walrus.node.segment.read.EntryCounter;
+import io.walrus.node.segment.read.KeyReads;
 import io.walrus.node.segment.read.SegmentDumps;
 import io.walrus.node.segment.read.SegmentReader;
 import io.walrus.node.segment.read.TopicReads;
@@ -292,6 +294,12 @@ public final class DataPlaneWiring {
                         scheduler,
                         balance);
         store.packed().featureLevel(() -> metadata.view().featureLevel());
+        store.packed()
+                .smallBlocksIf(
+                        topic ->
+                                topic.knownIn(metadata.view())
+                                        .filter(known -> known.keys().isIndexed())
+                                        .isPresent());
         store.chargeTo(memory);
         var load = new AppendLoad(scheduler, store::appendedBytes, store.saturation()::isSaturated);
         var packer =
@@ -435,11 +443,12 @@ public final class DataPlaneWiring {
                         liveNodes,
                         store.sickNodes(),
                         scheduler);
+        var keyReads = new KeyReads(self.nodeId(), metadata, store, reads, peers);
         var table = new VerbTable(router.routes());
         table.fill(
                 waits,
                 losses,
-                new ReadHandlers(metadata, store.reads(), store.keys(), reads, dumps, routedReads),
+                new ReadHandlers(metadata, store.reads(), keyReads, reads, dumps, routedReads),
                 new OffsetHandlers(offsets),
                 new SharedCursorHandlers(cursors, new CursorSkip(metadata, cursors, reads, bounds)),
                 stops,
@@ -504,6 +513,7 @@ public final class DataPlaneWiring {
         maintenance.add(former);
         maintenance.add(removed);
         maintenance.add(store.keys());
+        maintenance.add(keyReads.indexer());
         maintenance.add(transfer);
         maintenance.add(monitor);
         maintenance.add(drain);
@@ -518,6 +528,7 @@ public final class DataPlaneWiring {
         maintenance.add(new CursorRepair(metadata, store.cursors(), dataPlane));
         maintenance.add(stalls);
         maintenance.add(appends);
+        maintenance.add(new GrowthEnds(self.nodeId(), metadata, offsets));
         // Waiting requests retry once the parts above have seen a change.
         maintenance.add(waiters);
         maintenance.add(restores);
@@ -572,7 +583,8 @@ public final class DataPlaneWiring {
                         coordinators,
                         groups,
                         transactions,
-                        named);
+                        named,
+                        store.keys());
         this.membership =
                 new RaftMembershipChanges.Parts(drain, transfer, replication, losses, store);
         this.routing = new RoutingVerticle.Parts(maintenance, waiters, stops::quiesce);

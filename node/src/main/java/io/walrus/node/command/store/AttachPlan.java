@@ -191,7 +191,8 @@ public record AttachPlan(
                         index,
                         false,
                         new TrimPoint(0, CursorPosition.START),
-                        List.of())
+                        List.of(),
+                        new TreeMap<>())
                 : new PartitionCatalog(
                         "",
                         List.of(),
@@ -199,7 +200,8 @@ public record AttachPlan(
                         index,
                         found.hasTransactions(),
                         found.start(),
-                        found.rows().stream().map(this::attached).toList());
+                        found.rows().stream().map(this::attached).toList(),
+                        found.growthEndsWith(topic.partitions()));
     }
 
     /** History that the other cluster had attached itself stays where it was found. */

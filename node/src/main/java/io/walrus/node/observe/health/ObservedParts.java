@@ -11,6 +11,7 @@ import io.walrus.node.segment.replica.Replication;
 import io.walrus.node.segment.replica.SegmentPacker;
 import io.walrus.node.segment.retention.NodeSurvey;
 import io.walrus.node.segment.scrub.Scrubber;
+import io.walrus.node.storage.keys.KeyIndex;
 import io.walrus.node.task.Limits;
 import io.walrus.node.task.Stalls;
 
@@ -28,4 +29,5 @@ public record ObservedParts(
         CoordinatorRuntime coordinators,
         Groups groups,
         Transactions transactions,
-        NamedCursors namedCursors) {}
+        NamedCursors namedCursors,
+        KeyIndex keys) {}

@@ -76,7 +76,7 @@ public record UpgradeStatus(
                             "0.6.0"),
                     new Level(
                             FeatureLevel.INTEGRITY,
-                            "recognizing entries that the metadata has forgotten, digests of segments, a separate count of the deliveries that shutdowns have interrupted",
+                            "recognizing entries that the metadata has forgotten, digests of segments, recorded growth of topics, key indexes on every replica, a separate count of the deliveries that shutdowns have interrupted",
                             "0.7.0"));
 
     static UpgradeStatus of(ClusterMetadata view, List<NodeCondition> nodes) {

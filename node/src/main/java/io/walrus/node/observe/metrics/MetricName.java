@@ -43,6 +43,7 @@ enum MetricName {
     LOG_LOGICAL_SIZE_BYTES(
             "Size that those files would have without compression",
             node -> node.log().bytesOnDisk() + savedBytes(node)),
+    KEY_INDEX_BYTES("Disk space of the indexes for reads by key", NodeStatus::keyIndexBytes),
     COMPRESSION_PENDING_SEGMENTS(
             "Segments that this node has yet to compress",
             node -> node.packing().pendingSegments()),

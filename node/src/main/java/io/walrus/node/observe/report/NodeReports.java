@@ -3,6 +3,7 @@ package io.walrus.node.observe.report;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.walrus.internal.NodeGreeting;
+import io.walrus.internal.report.GrowthReport;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
@@ -15,6 +16,7 @@ import io.walrus.node.observe.health.Verdict;
 import io.walrus.node.observe.status.NodeStatus;
 import io.walrus.node.observe.status.TopicCensus;
 import io.walrus.protocol.Partition;
+import io.walrus.protocol.TopicName;
 import io.walrus.protocol.internal.Fields;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.MetricsReport.LogIndex;
@@ -24,6 +26,7 @@ import io.walrus.text.JsonText;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -95,8 +98,23 @@ public final class NodeReports {
     public Optional<String> state(String name) {
         ClusterMetadata now = status.view();
         return now.topic(Partition.of(name).storedName())
-                .map(topic -> new StateReport(now, topic).build(name, status))
-                .map(state -> JsonText.encode(ReportJson.write(state)));
+                .map(topic -> ReportJson.write(new StateReport(now, topic).build(name, status)))
+                .map(
+                        state ->
+                                JsonText.encode(
+                                        state.mergeIn(ReportJson.write(growthOf(now, name)))));
+    }
+
+    private static GrowthReport growthOf(ClusterMetadata view, String name) {
+        var ends = new TreeMap<Integer, Map<Integer, Long>>();
+        if (!TopicName.hasPartition(name)) {
+            view.partitionsOf(name).stream()
+                    .filter(partition -> !partition.keys().growthEnds().isEmpty())
+                    .forEach(
+                            partition ->
+                                    ends.put(partition.partition(), partition.keys().growthEnds()));
+        }
+        return new GrowthReport(view.featureLevel() >= FeatureLevel.INTEGRITY, ends);
     }
 
     /** How the cluster stands, as this node knows it. */

@@ -127,6 +127,11 @@ public interface NodeStatus {
         return new PackReport(0, 0, 0, 0, 0, 0);
     }
 
+    /** The disk space of this node's key indexes. */
+    default long keyIndexBytes() {
+        return 0;
+    }
+
     /** What this node has compacted since it started. */
     default CleanerReport compaction() {
         return new CleanerReport(0, 0, 0, 0);

@@ -17,6 +17,7 @@ import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.internal.Lane;
+import io.walrus.protocol.internal.PartitionFence;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
@@ -89,7 +90,10 @@ final class AppendLinks {
     @SuppressWarnings("EnumOrdinal") // The ordinal of the origin is part of the protocol.
     private static PinnedCommand pinned(
             StoredSegment segment, AppendRequest request, Command.OnTopic append) {
-        return new PinnedCommand(segment.topic().id(), request.first().origin().ordinal(), append);
+        return new PinnedCommand(
+                segment.topic().id(),
+                request.first().origin().ordinal(),
+                PartitionFence.on(append, request.partitions()));
     }
 
     /** The text is part of the protocol, because the receiver reads the end from it. */

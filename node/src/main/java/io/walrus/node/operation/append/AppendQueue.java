@@ -16,6 +16,8 @@ import io.walrus.node.storage.producer.AppendPipeline;
 import io.walrus.node.storage.producer.AppendRequest;
 import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.PartitionFence;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -414,6 +416,11 @@ final class AppendQueue {
                     append,
                     ErrorCode.WRONG_OFFSET,
                     AppendLinks.refusalOf(topic, append.request(), wrong));
+        } else if (outcome instanceof AppendOutcome.Misrouted misrouted) {
+            Reply.Err refusal =
+                    PartitionFence.refusal(
+                            topic, append.request().partitions(), misrouted.partitions());
+            failInFlight(append, refusal.code(), refusal.message());
         } else if (outcome instanceof Refused refused) {
             ErrorCode code = refused.diskFull() ? ErrorCode.STORAGE_FULL : ErrorCode.STORAGE_FAILED;
             failInFlight(append, code, refused.why());

@@ -78,6 +78,7 @@ public final class AppendRouter implements MaintainedPart {
     private final List<AppendQueues<String>> all;
     private final AppendQueues<Sender> transactional;
     private final KeylessAppends keyless = new KeylessAppends();
+    private final Growths growths;
     private final PartitionTransactions transactions;
     private final Ticker ticker = new Ticker(this::tick);
 
@@ -109,6 +110,7 @@ public final class AppendRouter implements MaintainedPart {
                         FeatureLevel.RECORDS,
                         clockNanos,
                         () -> waiters.signalAll(Waiters.Event.LEADER));
+        this.growths = new Growths(clockNanos, () -> waiters.signalAll(Waiters.Event.LEADER));
         var summaries = new SummaryLinks(self.nodeId(), metadata, store, peers);
         this.handovers =
                 new Handovers(
@@ -237,6 +239,7 @@ public final class AppendRouter implements MaintainedPart {
     @Override
     public void onChange(ViewChange change) {
         keyless.onChange(change);
+        growths.onChange(change);
         transactions.onChange(change);
         producerLimits.onChange(change);
         if (change.topics().isPresent()) {
@@ -287,6 +290,7 @@ public final class AppendRouter implements MaintainedPart {
     private final class TopicRouting implements AppendQueue.Routing {
         private final String topic;
         private final OffsetsGate offsets = new OffsetsGate(clockNanos);
+        private final GrowthGate growth = new GrowthGate(growths, clockNanos);
 
         private final EnlistmentGate enlistment;
 
@@ -330,17 +334,29 @@ public final class AppendRouter implements MaintainedPart {
         @Override
         public Admission admit(AppendRequest request, Route route) {
             Admission admission = request.isRecords() ? admitRecords(request) : Admission.GRANTED;
-            if (admission instanceof Admission.Granted && request.needsOffset()) {
-                ClusterMetadata view = metadata.view();
-                admission =
-                        view.topic(topic)
-                                .map(known -> offsets.admit(view, known))
-                                .orElse(admission);
+            if (admission instanceof Admission.Granted
+                    && (request.isRecords() || request.needsOffset())) {
+                admission = admitByMetadata(request, route);
             }
             return admission instanceof Admission.Granted
                             && !request.first().isNone()
                             && route instanceof Route.Local local
                     ? admitNumbered(local.segment(), request)
+                    : admission;
+        }
+
+        private Admission admitByMetadata(AppendRequest request, Route route) {
+            ClusterMetadata view = metadata.view();
+            TopicMetadata known = view.topics().get(topic);
+            if (known == null) {
+                return Admission.GRANTED;
+            }
+            Admission admission =
+                    request.needsOffset() ? offsets.admit(view, known) : Admission.GRANTED;
+            return admission instanceof Admission.Granted
+                            && request.isRecords()
+                            && route instanceof Route.Local
+                    ? growth.admit(view, known, request)
                     : admission;
         }
 

@@ -8,6 +8,7 @@ import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CompactionState;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.KeyMetadata;
 import io.walrus.metadata.Loss;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.ProducerCheckpoint;
@@ -53,10 +54,16 @@ final class PartitionSnapshot {
      *     requires {@link FeatureLevel#RECOVERY}
      * @param hasSafeguards whether it has feature level 10. Below that level, a merged segment
      *     counts as a compacted one, and removed holes are not counted.
+     * @param recordsGrowth whether it has feature level 13
      * @param nowMillis the time from which tombstones age again, so that the restored consumers
      *     have as long to read them as the original ones had
      */
-    record Target(Placement next, boolean givesUp, boolean hasSafeguards, long nowMillis) {}
+    record Target(
+            Placement next,
+            boolean givesUp,
+            boolean hasSafeguards,
+            boolean recordsGrowth,
+            long nowMillis) {}
 
     private PartitionSnapshot() {}
 
@@ -98,6 +105,7 @@ final class PartitionSnapshot {
                 cut.checkpoint().map(PartitionSnapshot::write),
                 false,
                 levelNeededBy(topic, featureLevel),
+                topic.keys().growthEnds(),
                 UnknownKeys.NONE);
     }
 
@@ -201,22 +209,28 @@ final class PartitionSnapshot {
             named.put(TopicName.checkCursor(cursor.getKey()), place(cursor.getValue(), segments));
         }
         return new TopicMetadata(
-                Partition.of(name).storedName(),
-                saved.id(),
-                segments,
-                place(saved.cursor(), segments),
-                named,
-                ReadRule.of(settings.reads()),
-                BackupLinks.checkedReplicas(name, settings.replicas()),
-                settings.retention().map(PartitionSnapshot::rule),
-                saved.removedCounts(),
-                saved.partitions(),
-                new TreeMap<>(settings.configs()),
-                saved.trim().map(PartitionSnapshot::trimIn),
-                producersIn(saved, segments),
-                saved.compaction().map(passes -> compactionIn(passes, target.nowMillis())),
-                saved.transactions().map(known -> checkpointIn(known, segments)),
-                target.hasSafeguards() ? saved.removedHoles() : 0);
+                        Partition.of(name).storedName(),
+                        saved.id(),
+                        segments,
+                        place(saved.cursor(), segments),
+                        named,
+                        ReadRule.of(settings.reads()),
+                        BackupLinks.checkedReplicas(name, settings.replicas()),
+                        settings.retention().map(PartitionSnapshot::rule),
+                        saved.removedCounts(),
+                        saved.partitions(),
+                        new TreeMap<>(settings.configs()),
+                        saved.trim().map(PartitionSnapshot::trimIn),
+                        producersIn(saved, segments),
+                        saved.compaction().map(passes -> compactionIn(passes, target.nowMillis())),
+                        saved.transactions().map(known -> checkpointIn(known, segments)),
+                        target.hasSafeguards() ? saved.removedHoles() : 0)
+                .withKeys(target.recordsGrowth() ? keysIn(saved, segments) : KeyMetadata.NONE);
+    }
+
+    private static KeyMetadata keysIn(SavedPartition saved, List<SegmentMetadata> segments) {
+        return KeyMetadata.of(saved.growthEnds())
+                .cutAt(segments.get(segments.size() - 1).baseOffset().orElseThrow());
     }
 
     private static TrimPoint trimIn(SavedPartition.Trim saved) {

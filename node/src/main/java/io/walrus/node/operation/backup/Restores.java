@@ -11,6 +11,7 @@ import io.walrus.internal.backup.SavedPartition;
 import io.walrus.internal.backup.SavedSegment;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
+import io.walrus.metadata.KeyMetadata;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.Placement;
 import io.walrus.metadata.MetadataService;
@@ -281,7 +282,15 @@ public final class Restores implements MaintainedPart {
         return PartitionSnapshot.read(
                 saved,
                 new PartitionSnapshot.Target(
-                        next, givesUp, hasSafeguards, store.clock().latestMillis()));
+                        next,
+                        givesUp,
+                        hasSafeguards,
+                        recordsGrowth(),
+                        store.clock().latestMillis()));
+    }
+
+    private boolean recordsGrowth() {
+        return metadata.view().featureLevel() >= FeatureLevel.INTEGRITY;
     }
 
     private TopicMetadata attached(RestoreStep.Attach step) {
@@ -290,7 +299,11 @@ public final class Restores implements MaintainedPart {
                         .orElseThrow(() -> new IllegalArgumentException("a damaged catalog"));
         Placement next =
                 placement(catalog.topic().replicas(), catalog.topic().name(), catalog.partition());
-        return AttachedPartition.of(catalog, step.id(), next);
+        TopicMetadata partition = AttachedPartition.of(catalog, step.id(), next);
+        return recordsGrowth()
+                ? partition.withKeys(
+                        KeyMetadata.of(catalog.growthEnds()).cutAt(catalog.endOffset()))
+                : partition;
     }
 
     /**

@@ -134,6 +134,21 @@ public final class RoutedOffsets {
             return Refusals.caughtUp(metadata)
                     .thenCompose(current -> refuseCount(topic, partitions));
         }
+        return settleWrites(topic);
+    }
+
+    /**
+     * Returns the end of a partition that this node leads, after which it stores no records that
+     * were routed by fewer partitions than the view has.
+     */
+    CompletionStage<Long> settledEnd(TopicMetadata topic) {
+        SegmentMetadata last = topic.lastSegment();
+        return settleWrites(topic)
+                .thenCompose(settled -> reads.endHere(StoredSegment.of(topic, last.number()), last))
+                .thenApply(count -> last.baseOffset().orElseThrow() + count);
+    }
+
+    private CompletionStage<?> settleWrites(TopicMetadata topic) {
         SegmentWriter writer = writers.find(StoredSegment.of(topic, topic.lastSegment().number()));
         return writer == null
                 ? CompletableFuture.completedStage(null)

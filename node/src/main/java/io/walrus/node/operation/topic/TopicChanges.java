@@ -15,6 +15,7 @@ import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicKind;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.WithinShare;
+import io.walrus.metadata.internal.InternalCommands;
 import io.walrus.node.operation.upgrade.Upgrades;
 import io.walrus.node.segment.NextLeader;
 import io.walrus.node.segment.QueueLeaders;
@@ -277,6 +278,15 @@ public final class TopicChanges {
     /** Sets the read rule of the shared cursor; takes effect when its owner sees the change. */
     public CompletionStage<Void> setReads(TopicMetadata topic, ReadRule rule) {
         return apply(List.of(new MetadataCommand.SetReads(topic.name(), topic.id(), rule)));
+    }
+
+    public CompletionStage<Void> dropKeyIndex(TopicMetadata topic) {
+        return change(
+                topic,
+                (view, latest) ->
+                        List.of(
+                                new InternalCommands.DropKeyIndex(
+                                        latest.name(), latest.id(), latest.keys().indexDrops())));
     }
 
     /** Applies the edits of CONFIG to the latest settings, which another node may have changed. */

@@ -7,8 +7,6 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.RecordKeyHash;
-import io.walrus.node.storage.keys.Candidates;
-import io.walrus.node.storage.keys.RecordCopy;
 import io.walrus.node.storage.keys.ScannedKeys;
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.protocol.Command;
@@ -27,6 +25,10 @@ final class KeyFilter implements RecordSink {
     /** Limits the memory for the keys of one read. */
     private static final int READ_ENTRIES_MAX = 16_384;
 
+    /** A reply to a read by key is no longer than that of an ordinary reader. */
+    private static final int REPLY_BYTES_MAX = 256 << 10;
+
+    private final MisplacedKeys.Check placement;
     private final ByteBuffer key;
     private final int scannedBytesMax;
     private final boolean spansSegments;
@@ -42,11 +44,17 @@ final class KeyFilter implements RecordSink {
     private int entriesMax;
     private @Nullable ScannedKeys seen;
 
-    KeyFilter(TopicMetadata topic, Buffer key, int scannedBytesMax, boolean spansSegments) {
+    KeyFilter(
+            TopicMetadata topic,
+            Buffer key,
+            int scannedBytesMax,
+            boolean spansSegments,
+            MisplacedKeys.Check placement) {
+        this.placement = placement;
         this.spansSegments = spansSegments;
         this.key = ByteBuffer.wrap(key.getBytes());
         this.scannedBytesMax = scannedBytesMax;
-        this.matchedBytesLeft = Math.min(scannedBytesMax, Candidates.REPLY_BYTES_MAX);
+        this.matchedBytesLeft = Math.min(scannedBytesMax, REPLY_BYTES_MAX);
         this.segment = topic.firstSegment();
     }
 
@@ -80,32 +88,16 @@ final class KeyFilter implements RecordSink {
                 return false;
             }
             if (seen != null) {
-                long hash = RecordKeyHash.of(stored, start, end);
-                seen.addRecord(hash, topicOffset, appendedMillis, stored, body);
+                seen.addKey(RecordKeyHash.of(stored, start, end), topicOffset);
+                placement.check(stored, start, end, topicOffset);
             }
         }
         if (seen != null) {
             seen.addBytes(stored.remaining());
         }
-        count(stored.remaining());
-        return true;
-    }
-
-    /** Like {@link #offer}, for a record from the index. Its key may only have the same hash. */
-    boolean offerCopy(SegmentMetadata holder, long topicOffset, RecordCopy copy) {
-        segment = holder;
-        ByteBuffer record = copy.record();
-        if (isKey(record, RecordFormat.keyStart(record, 0), RecordFormat.keyEnd(record, 0))
-                && !tryMatch(topicOffset, copy.appendedMillis(), record, 0)) {
-            return false;
-        }
-        count(EntryHeader.KIND_BYTES + record.remaining());
-        return true;
-    }
-
-    private void count(int bytes) {
-        scannedBytes += bytes;
+        scannedBytes += stored.remaining();
         isFull = bytesWanted() == 0;
+        return true;
     }
 
     @Override

@@ -12,7 +12,6 @@ import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.keys.Candidates;
 import io.walrus.node.storage.keys.KeyIndex;
-import io.walrus.node.storage.keys.RecordCopy;
 import io.walrus.node.storage.keys.ScannedKeys;
 import io.walrus.node.storage.read.ReadResult;
 import io.walrus.node.storage.read.ReadResult.Stop;
@@ -24,12 +23,13 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to find a page of a key's records. It takes the copies that the {@link KeyIndex} has,
- * reads the other offsets that it proposes, and scans the ranges that it lacks.
+ * One attempt to find a page of a key's records. It reads the offsets that the {@link KeyIndex}
+ * proposes, and scans the ranges that it lacks.
  *
- * <p>A node that holds the first segment does the work, so that only the matches cross the network.
- * If that node fails or is too old, this one filters ordinary reads. A page ends before a loss, so
- * the request that starts there reports it. Nothing blocks.
+ * <p>Unless this node has indexed the start, a node that holds the first segment does the work, so
+ * that only the matches cross the network. If that node fails or is too old, this one filters
+ * ordinary reads. A page ends before a loss, so the request that starts there reports it. Nothing
+ * blocks.
  */
 public final class KeyScan {
     /** Each read may have to decompress a block. */
@@ -64,7 +64,12 @@ public final class KeyScan {
      */
     private long awaitedOffset = -1;
 
-    public KeyScan(SegmentReader segments, KeyIndex index, TopicMetadata topic, Request read) {
+    KeyScan(
+            SegmentReader segments,
+            KeyIndex index,
+            MisplacedKeys misplaced,
+            TopicMetadata topic,
+            Request read) {
         this.segments = segments;
         this.topic = topic;
         this.request = read;
@@ -76,12 +81,18 @@ public final class KeyScan {
                         topic,
                         read.key(),
                         Math.min(read.bytesMax(), KeyPage.SCANNED_BYTES_MAX),
-                        read.spansSegments());
+                        read.spansSegments(),
+                        misplaced.checkOf(topic));
         this.next = from;
         this.segment = first;
     }
 
-    public CompletionStage<KeyPage> run(ClusterMetadata view, boolean isForwarded) {
+    /** Scans a page on this node, wherever its segments are. The offset must be readable. */
+    CompletionStage<KeyPage> runHere() {
+        return scan(false);
+    }
+
+    CompletionStage<KeyPage> run(ClusterMetadata view, boolean isForwarded) {
         if (from < topic.startOffset()) {
             return skipTo(topic.startOffset(), Gap.REMOVED);
         }
@@ -91,8 +102,8 @@ public final class KeyScan {
         if (segment.isGivenUp()) {
             return skipTo(segment.endOffset().orElseThrow(), Gap.LOST);
         }
-        return isForwarded
-                ? scan(true)
+        return isForwarded || index.indexedEnd(topic, from) > from
+                ? scan(isForwarded)
                 : segments.delegate(
                         stored(),
                         () -> PeerQuestion.readKey(topic.name(), request),
@@ -122,10 +133,6 @@ public final class KeyScan {
         if (!tryMoveTo(target)) {
             return PAGE_ENDS;
         }
-        RecordCopy copy = candidates.copies().get(target);
-        if (copy != null && segments.keepsAcknowledged(stored(), segment)) {
-            return CompletableFuture.completedStage(take(target, copy));
-        }
         if (next > from && !isWorthReading(target)) {
             return PAGE_ENDS;
         }
@@ -137,13 +144,6 @@ public final class KeyScan {
         return index.scanOnce(topic, target, () -> read(target, isForwarded))
                 .thenApply(
                         continues -> continues.orElseGet(() -> continueWith(Candidates.UNKNOWN)));
-    }
-
-    private boolean take(long target, RecordCopy copy) {
-        if (filter.offerCopy(segment, target, copy)) {
-            next = target + 1;
-        }
-        return !filter.isFull();
     }
 
     private boolean continueWith(Candidates found) {
@@ -182,7 +182,7 @@ public final class KeyScan {
 
     private CompletionStage<Boolean> read(long target, boolean isForwarded) {
         ScannedKeys keys =
-                target < candidates.indexedEnd() ? null : index.beginScan(topic, segment, target);
+                target < candidates.indexedEnd() ? null : index.beginScan(segment, target);
         filter.startRange(segment, target, candidates.endOfReadAt(target), keys);
         return confirmSegment(target)
                 .thenCompose(

@@ -306,13 +306,17 @@ public final class SegmentReader {
                 .orElseGet(otherwise);
     }
 
-    /**
-     * Whether a segment certainly still has the entries that were read from it earlier. Unless it
-     * is sealed, only its lease holder knows that no loss has shortened it.
-     */
-    boolean keepsAcknowledged(StoredSegment segment, SegmentMetadata known) {
-        return known.state() == SegmentState.SEALED
-                || (self.opened(known) && store.writers().isTopicEnd(segment, known.epoch()));
+    /** Whether this node holds the lease of a partition's open segment. */
+    boolean leads(TopicMetadata topic) {
+        return topic.openSegment()
+                .filter(self::opened)
+                .filter(
+                        open ->
+                                store.writers()
+                                        .isTopicEnd(
+                                                StoredSegment.of(topic, open.number()),
+                                                open.epoch()))
+                .isPresent();
     }
 
     /** The replica that a read would use first, if that is another node. */

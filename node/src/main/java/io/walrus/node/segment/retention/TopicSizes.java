@@ -10,6 +10,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Stages;
 import io.walrus.report.ReportJson;
 import io.walrus.report.Usage;
@@ -117,7 +118,13 @@ public final class TopicSizes {
                 .thenCompose(
                         here ->
                                 askHolders(topic, segment -> !here.containsKey(segment.number()))
-                                        .thenApply(answers -> usage(topic, here, answers)));
+                                        .thenApply(answers -> usage(topic, here, answers)))
+                .thenApply(sizes -> withIndex(topic, sizes));
+    }
+
+    private Usage withIndex(TopicMetadata topic, Usage sizes) {
+        long indexBytes = store.keys().diskBytes(StoredTopic.of(topic));
+        return new Usage(sizes.total(), sizes.isComplete(), sizes.segments(), indexBytes);
     }
 
     private Map<Integer, Usage.Size> usageHere(

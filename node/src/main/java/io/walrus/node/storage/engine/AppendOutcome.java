@@ -49,6 +49,9 @@ public sealed interface AppendOutcome {
      */
     record WrongOffset(long expected, long end, int grownTo) implements AppendOutcome {}
 
+    /** Nothing was written, because the records were not routed by this number of partitions. */
+    record Misrouted(int partitions) implements AppendOutcome {}
+
     /**
      * Nothing was written, and a retry fails too until the cause is removed, such as a full disk.
      */

@@ -1,25 +1,16 @@
 package io.walrus.node.storage.keys;
 
 import java.util.Collections;
-import java.util.Map;
 import java.util.NavigableSet;
 
 /**
  * What the index knows about one key, from the requested topic offset on.
  *
  * @param offsets those before {@code indexedEnd} at which the key may have a record
- * @param copies the records at some of these offsets
  * @param indexedEnd the start of a range that has to be scanned, and may be empty
  * @param scannedEnd the end of that range, from which the index should be asked again
  */
-public record Candidates(
-        NavigableSet<Long> offsets,
-        Map<Long, RecordCopy> copies,
-        long indexedEnd,
-        long scannedEnd) {
-    /** A reply to a read by key is no longer than that of an ordinary reader. */
-    public static final int REPLY_BYTES_MAX = 256 << 10;
-
+public record Candidates(NavigableSet<Long> offsets, long indexedEnd, long scannedEnd) {
     /** Passing this many entries is cheaper than starting another read. */
     private static final int NEAR_OFFSETS = 32;
 
@@ -27,7 +18,7 @@ public record Candidates(
     public static final Candidates UNKNOWN = withoutIndex(0, 0);
 
     static Candidates withoutIndex(long from, long scannedEnd) {
-        return new Candidates(Collections.emptyNavigableSet(), Map.of(), from, scannedEnd);
+        return new Candidates(Collections.emptyNavigableSet(), from, scannedEnd);
     }
 
     /** Returns the first offset that must be read, from this one on. */

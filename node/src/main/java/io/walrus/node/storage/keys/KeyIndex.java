@@ -27,20 +27,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
-import java.util.function.LongPredicate;
 import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes the offsets at which a key may have records, and has copies of the small ones. A copy
- * spares a load the decompression of a whole block for each record.
+ * Proposes the offsets at which a key may have records. An ordinary read of them decides.
  *
- * <p>A read by key scans the ranges that the index lacks, and adds all keys that it has seen.
- * Nothing else feeds the index, so a partition that no client reads by key has none, and a lost or
- * damaged part is rebuilt by the next read. Such a scan stops at an open transaction, so an indexed
- * range never gains a record. It never loses one either while it {@linkplain
- * PartitionRuns#allowsCopies may have copies}. Otherwise, an ordinary read decides.
+ * <p>A read by key scans the ranges that the index lacks, and adds all keys that it has seen. A
+ * partition that no client reads by key therefore has no index, and a lost or damaged part is
+ * rebuilt by the next read. Such a scan stops at an open transaction, so an indexed range never
+ * gains a record.
  *
  * <p>Each partition has a small log-structured merge tree of {@link KeyRun}s. They hold topic
  * offsets, which compression, merging, compaction and offloading all preserve. Any thread may call;
@@ -49,16 +46,11 @@ import org.jspecify.annotations.Nullable;
 public final class KeyIndex implements MaintainedPart {
     private static final System.Logger LOG = System.getLogger(KeyIndex.class.getName());
 
-    /**
-     * Records are copied only while this many times the size of all copies is free. The copies are
-     * dropped once less than their own size is free.
-     */
-    private static final int FREE_SPACE_FACTOR = 4;
+    /** The most that one request for a copy of a run returns. */
+    private static final int COPY_BYTES_MAX = 256 << 10;
 
     /**
      * Where the index does its work, when that work has to wait, and who learns of its failures.
-     *
-     * @param hasRoomFor whether the disk could take this many more bytes
      */
     public record Host(
             Executor workers,
@@ -66,8 +58,19 @@ public final class KeyIndex implements MaintainedPart {
             ClusterClock clock,
             FailingWork failing,
             Supplier<Optional<WriteFault>> fault,
-            LongPredicate hasRoomFor,
             Saturation saturation) {}
+
+    /**
+     * Some entries of a stored run.
+     *
+     * @param number identifies the run on its node
+     */
+    public record RunPart(long number, List<byte[]> entries) {}
+
+    /** Calls {@link #readRun} on another node. */
+    public interface RunSource {
+        CompletionStage<Optional<RunPart>> read(long number, long firstEntry);
+    }
 
     private record ScanStart(long topicId, long offset) {}
 
@@ -81,9 +84,9 @@ public final class KeyIndex implements MaintainedPart {
 
     public KeyIndex(Wal wal, DescriptionCache cache, int blockBytes, Host host) {
         this.store = new RunStore(wal, cache);
-        this.sizes = new RunSizes(blockBytes, partitions::size);
+        this.sizes = new RunSizes(blockBytes);
         this.host = host;
-        this.writer = new RunWriter(store, sizes, host);
+        this.writer = new RunWriter(store, host);
         for (String stream : wal.topics()) {
             SegmentStreams.indexedIn(stream).ifPresent(topic -> open(topic, stream));
         }
@@ -91,7 +94,9 @@ public final class KeyIndex implements MaintainedPart {
 
     private void open(StoredTopic topic, String stream) {
         store.open(stream)
-                .ifPresentOrElse(runsOf(topic)::addStored, () -> writer.deleteLater(stream));
+                .ifPresentOrElse(
+                        runsOf(topic, PartitionRuns.UNKNOWN_DROPS)::addStored,
+                        () -> writer.deleteLater(stream));
     }
 
     /**
@@ -108,7 +113,7 @@ public final class KeyIndex implements MaintainedPart {
         }
         follow(partition, view);
         PartitionRuns.Chain chain = partition.chainFrom(view, from);
-        var lookup = new KeyLookup(keyHash, from, PartitionRuns.allowsCopies(view), wantedEnd);
+        var lookup = new KeyLookup(keyHash, from, wantedEnd);
         Executor thread =
                 chain.runs().stream().anyMatch(KeyRun::isStored) ? host.workers() : Runnable::run;
         return CompletableFuture.supplyAsync(() -> search(partition, chain, lookup), thread)
@@ -155,8 +160,7 @@ public final class KeyIndex implements MaintainedPart {
      */
     public <T> CompletionStage<Optional<T>> scanOnce(
             TopicMetadata view, long offset, Supplier<CompletionStage<T>> scan) {
-        PartitionRuns partition = partitions.get(StoredTopic.of(view));
-        if (partition != null && !partition.chainFrom(view, offset).runs().isEmpty()) {
+        if (indexedEnd(view, offset) > offset) {
             return CompletableFuture.completedStage(Optional.empty());
         }
         var start = new ScanStart(view.id(), offset);
@@ -175,20 +179,22 @@ public final class KeyIndex implements MaintainedPart {
                 .thenApply(Optional::of);
     }
 
+    /** Returns the first topic offset that the index lacks, from this one on. */
+    public long indexedEnd(TopicMetadata view, long from) {
+        PartitionRuns partition = partitions.get(StoredTopic.of(view));
+        List<KeyRun> runs = partition == null ? List.of() : partition.chainFrom(view, from).runs();
+        return runs.isEmpty() ? from : runs.get(runs.size() - 1).end;
+    }
+
     /** Returns what collects the keys of a scan from a topic offset in this segment. */
-    public ScannedKeys beginScan(TopicMetadata view, SegmentMetadata segment, long from) {
-        boolean copiesRecords =
-                PartitionRuns.allowsCopies(view)
-                        && segment.remote().isEmpty()
-                        && host.fault().get().isEmpty()
-                        && host.hasRoomFor().test(FREE_SPACE_FACTOR * store.copiedBytes());
-        int openSegment = segment.state() == SegmentState.OPEN ? segment.number() : 0;
-        return new ScannedKeys(from, openSegment, copiesRecords);
+    public ScannedKeys beginScan(SegmentMetadata segment, long from) {
+        return new ScannedKeys(from, segment.state() == SegmentState.OPEN ? segment.number() : 0);
     }
 
     /**
      * Adds the keys of a scan that has reached this topic offset, and completes when the scan may
-     * continue.
+     * continue. It waits while the runs in memory are at their limit, and discards the keys only if
+     * the disk stores none of those.
      *
      * @param isAtEnd whether the partition has nothing more to read yet
      */
@@ -196,18 +202,99 @@ public final class KeyIndex implements MaintainedPart {
         boolean isAdded =
                 (!isAtEnd || scan.bytes >= sizes.indexedBytesMin())
                         && end - scan.base <= Postings.SPAN_MAX;
-        StoredTopic topic = StoredTopic.of(view);
-        PartitionRuns partition = isAdded ? runsOf(topic) : partitions.get(topic);
-        if (partition == null) {
-            return CompletableFuture.completedStage(null);
+        if (isAdded && store.unstoredBytes() >= unstoredBytesMax()) {
+            CompletionStage<Boolean> flushed = writer.afterFlush();
+            storeLargeRuns();
+            return flushed.thenCompose(
+                    isMoving ->
+                            isMoving
+                                    ? add(view, scan, end, isAtEnd).thenApply(added -> null)
+                                    : CompletableFuture.completedStage(null));
         }
-        boolean hasFilledRun = isAdded && partition.add(scan, end);
-        if (partition.scanned(isAtEnd) || isAdded) {
-            writer.check(partition);
+        PartitionRuns partition = isAdded ? runsOf(view) : partitions.get(StoredTopic.of(view));
+        if (partition != null) {
+            if (isAdded) {
+                partition.add(scan, end);
+            }
+            if (partition.scanned(isAtEnd) || isAdded) {
+                writer.check(partition);
+            }
         }
-        return hasFilledRun && !isAtEnd
-                ? writer.afterBacklog()
-                : CompletableFuture.completedStage(null);
+        return CompletableFuture.completedStage(null);
+    }
+
+    private long unstoredBytesMax() {
+        return Math.min(sizes.unstoredBytesMax(), store.pinnedBytesMax());
+    }
+
+    /**
+     * A partition has up to two growing runs, so those that this leaves take at most half of the
+     * limit.
+     */
+    private void storeLargeRuns() {
+        long bytesMin = unstoredBytesMax() / 4 / Math.max(1, partitions.size());
+        for (PartitionRuns partition : List.copyOf(partitions.values())) {
+            if (partition.endGrowth(bytesMin)) {
+                writer.check(partition);
+            }
+        }
+    }
+
+    /**
+     * Reads the stored run with a topic offset, for another node. The result is empty if there is
+     * no such run yet, or if it has been replaced.
+     *
+     * @param number that of the earlier parts, or 0
+     */
+    public CompletionStage<Optional<RunPart>> readRun(
+            TopicMetadata view, long offset, long number, long firstEntry) {
+        PartitionRuns partition = partitions.get(StoredTopic.of(view));
+        if (partition == null || host.fault().get().equals(Optional.of(WriteFault.DISK_HANGS))) {
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+        follow(partition, view);
+        Optional<String> stream =
+                partition
+                        .finalRunAt(offset)
+                        .map(run -> run.pages)
+                        .map(RunPages::stream)
+                        .filter(name -> number == 0 || RunStore.numberOf(name) == number);
+        writer.check(partition);
+        return CompletableFuture.supplyAsync(
+                () ->
+                        stream.map(
+                                name ->
+                                        new RunPart(
+                                                RunStore.numberOf(name),
+                                                store.entries(name, firstEntry, COPY_BYTES_MAX))),
+                host.workers());
+    }
+
+    /**
+     * Copies the postings from a topic offset on, and completes with whether the source had any.
+     */
+    public CompletionStage<Boolean> copy(TopicMetadata view, long offset, RunSource source) {
+        PartitionRuns partition = runsOf(view);
+        var copy = new RunCopy(partition, store, sizes, host.workers(), offset);
+        return copy.from(source)
+                .thenCompose(
+                        part ->
+                                part.isEmpty()
+                                        ? CompletableFuture.completedStage(false)
+                                        : writer.add(partition, part.get())
+                                                .thenApply(added -> true))
+                .whenComplete((isCopied, failure) -> writer.deleteLater(copy.stream));
+    }
+
+    /** Returns the disk space of a partition's index on this node. */
+    public long diskBytes(StoredTopic topic) {
+        PartitionRuns partition = partitions.get(topic);
+        return partition == null ? 0 : partition.all().stream().mapToLong(store::diskBytesOf).sum();
+    }
+
+    /** Returns the disk space of all indexes on this node. */
+    public long diskBytes() {
+        return partitions.keySet().stream().mapToLong(this::diskBytes).sum();
     }
 
     @Override
@@ -236,15 +323,9 @@ public final class KeyIndex implements MaintainedPart {
     @Override
     public void monitor() {
         ClusterMetadata view = latest;
-        boolean needsSpace = !host.hasRoomFor().test(store.copiedBytes());
         for (PartitionRuns partition : List.copyOf(partitions.values())) {
             if (view != null && partition.topic.isDeletedIn(view)) {
                 forget(partition.topic);
-            } else if (needsSpace && partition.dropCopies()) {
-                LOG.log(
-                        System.Logger.Level.INFO,
-                        "freed the copied records in the key index of {0}, because the disk is filling up; reads by key will be slower",
-                        partition.topic);
             }
         }
     }
@@ -265,8 +346,12 @@ public final class KeyIndex implements MaintainedPart {
         }
     }
 
-    private PartitionRuns runsOf(StoredTopic topic) {
+    private PartitionRuns runsOf(TopicMetadata view) {
+        return runsOf(StoredTopic.of(view), view.keys().indexDrops());
+    }
+
+    private PartitionRuns runsOf(StoredTopic topic, long drops) {
         return partitions.computeIfAbsent(
-                topic, first -> new PartitionRuns(topic, store, sizes, writer::deleteLater));
+                topic, first -> new PartitionRuns(topic, drops, store, sizes, writer::deleteLater));
     }
 }

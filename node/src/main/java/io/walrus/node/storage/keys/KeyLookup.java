@@ -1,8 +1,6 @@
 package io.walrus.node.storage.keys;
 
 import io.walrus.protocol.Command;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.LongUnaryOperator;
@@ -10,18 +8,14 @@ import java.util.function.LongUnaryOperator;
 /** Collects the {@link Candidates} of one key from adjacent runs. Not thread-safe. */
 final class KeyLookup {
     private final long keyHash;
-    private final boolean usesCopies;
     private final LongUnaryOperator wantedEnd;
     private final NavigableSet<Long> offsets = new TreeSet<>();
-    private final Map<Long, RecordCopy> copies = new HashMap<>();
-    private int copiedBytes;
 
     /** The topic offset up to which the runs have been searched. */
     private long end;
 
-    KeyLookup(long keyHash, long from, boolean usesCopies, LongUnaryOperator wantedEnd) {
+    KeyLookup(long keyHash, long from, LongUnaryOperator wantedEnd) {
         this.keyHash = keyHash;
-        this.usesCopies = usesCopies;
         this.wantedEnd = wantedEnd;
         this.end = from;
     }
@@ -40,21 +34,14 @@ final class KeyLookup {
             if (page.get(at) > last || isFull()) {
                 return false;
             }
-            Long offset = base + Postings.distanceOf(page.get(at));
-            offsets.add(offset);
-            RecordCopy copy = usesCopies ? page.copyAt(at) : null;
-            if (copy != null) {
-                copies.put(offset, copy);
-                copiedBytes += copy.record().remaining();
-            }
+            offsets.add(base + Postings.distanceOf(page.get(at)));
         }
         return true;
     }
 
     /** One reply could hold no more. */
     private boolean isFull() {
-        return offsets.size() == Command.BATCH_ENTRIES_MAX
-                || copiedBytes >= Candidates.REPLY_BYTES_MAX;
+        return offsets.size() == Command.BATCH_ENTRIES_MAX;
     }
 
     boolean hasEnough() {
@@ -67,7 +54,7 @@ final class KeyLookup {
      */
     Candidates result(long nextBase) {
         return hasEnough()
-                ? new Candidates(offsets, copies, offsets.last() + 1, offsets.last() + 1)
-                : new Candidates(offsets, copies, end, nextBase);
+                ? new Candidates(offsets, offsets.last() + 1, offsets.last() + 1)
+                : new Candidates(offsets, end, nextBase);
     }
 }

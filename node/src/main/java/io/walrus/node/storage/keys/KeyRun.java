@@ -8,34 +8,20 @@ import org.jspecify.annotations.Nullable;
  * {@link PartitionRuns} guards the mutable fields.
  */
 final class KeyRun {
-    /** What a run holds. */
-    record Size(int postings, long copiedBytes) {
-        static Size of(Postings postings) {
-            return new Size(postings.size(), postings.copiedBytes());
-        }
-
-        static Size ofAll(List<KeyRun> runs) {
-            return new Size(
-                    runs.stream().mapToInt(run -> run.size.postings).sum(),
-                    runs.stream().mapToLong(run -> run.size.copiedBytes).sum());
-        }
-
-        long bytes() {
-            return (long) Long.BYTES * postings + copiedBytes;
-        }
-    }
-
     final long base;
     final long end;
-    final Size size;
+    final int count;
 
-    /** Null if the postings are only in the cache. */
+    /** Null if the run is in memory. */
     final @Nullable RunPages pages;
 
-    /** What it would take to scan the range again. Only a run in the cache needs it. */
+    /** Null if the run is stored. */
+    final @Nullable Postings postings;
+
+    /** What it would take to scan the range again. Only a run in memory needs it. */
     long scannedBytes;
 
-    /** Whether it is in the cache and should be stored. This is set before the run is added. */
+    /** Whether it is in memory and should be stored. */
     boolean isFull;
 
     /**
@@ -50,20 +36,35 @@ final class KeyRun {
     /** Whether a {@link RunMerge} is reading it. */
     boolean isMerging;
 
-    KeyRun(long base, long end, Size size, @Nullable RunPages pages, int openSegment) {
+    /** Creates a run in memory. */
+    KeyRun(long base, long end, Postings postings, int openSegment) {
         this.base = base;
         this.end = end;
-        this.size = size;
-        this.pages = pages;
+        this.count = postings.size();
+        this.pages = null;
+        this.postings = postings;
         this.openSegment = openSegment;
+    }
+
+    /** Creates a stored run. */
+    KeyRun(long base, long end, int count, RunPages pages) {
+        this.base = base;
+        this.end = end;
+        this.count = count;
+        this.pages = pages;
+        this.postings = null;
+    }
+
+    static int countOf(List<KeyRun> runs) {
+        return runs.stream().mapToInt(run -> run.count).sum();
+    }
+
+    long bytes() {
+        return (long) Long.BYTES * count;
     }
 
     boolean isStored() {
         return pages != null;
-    }
-
-    boolean hasCopies() {
-        return size.copiedBytes > 0;
     }
 
     /** Whether one run could replace this one and the other. */

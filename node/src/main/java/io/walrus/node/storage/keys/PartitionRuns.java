@@ -1,5 +1,6 @@
 package io.walrus.node.storage.keys;
 
+import io.walrus.metadata.KeyMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * runs and their fields. Only the cache and the queue of deletions are called under it.
  */
 final class PartitionRuns {
+    static final long UNKNOWN_DROPS = -1;
+
     /** Beyond this, only ranges that touch an existing run are added. */
     private static final int RUNS_MAX = 1_024;
 
@@ -54,22 +57,24 @@ final class PartitionRuns {
     /** Whether the latest scan has stopped before the end of the partition. */
     private volatile boolean isScanning;
 
+    /** How often an operator had dropped the index when these runs were made. */
+    private long drops;
+
     /**
+     * @param drops {@link #UNKNOWN_DROPS} for the runs from before a restart
      * @param garbage queues the deletion of a stream
      */
-    PartitionRuns(StoredTopic topic, RunStore store, RunSizes sizes, Consumer<String> garbage) {
+    PartitionRuns(
+            StoredTopic topic,
+            long drops,
+            RunStore store,
+            RunSizes sizes,
+            Consumer<String> garbage) {
+        this.drops = drops;
         this.topic = topic;
         this.store = store;
         this.sizes = sizes;
         this.garbage = garbage;
-    }
-
-    /**
-     * Whether the index may have copies of a partition's records. A copy must not outlast its
-     * record, or keep on the disk what tiering is meant to move away.
-     */
-    static boolean allowsCopies(TopicMetadata view) {
-        return view.startOffset() == 0 && !view.mayBeCompacted() && !view.isTiered();
     }
 
     /** Notes where a scan has stopped, and returns whether that has ended a long one. */
@@ -96,10 +101,8 @@ final class PartitionRuns {
         return new Chain(chain, baseAfter(end));
     }
 
-    /**
-     * Adds the first part of a scan that no run covers, and returns whether it has filled a run.
-     */
-    synchronized boolean add(ScannedKeys scan, long scanEnd) {
+    /** Adds the first part of a scan that no run covers. */
+    synchronized void add(ScannedKeys scan, long scanEnd) {
         long base = scan.base;
         for (KeyRun run = runAt(base); run != null; run = runAt(base)) {
             base = run.end;
@@ -107,24 +110,49 @@ final class PartitionRuns {
         long end = Math.min(scanEnd, baseAfter(base));
         KeyRun before = runAt(base - 1);
         if (base >= end || (runs.size() >= RUNS_MAX && before == null && runAt(end) == null)) {
-            return false;
+            return;
         }
         Postings postings = scan.between(base, end);
-        var added = new KeyRun(base, end, KeyRun.Size.of(postings), null, scan.openSegment);
-        Postings earlier = before != null && mayGrowBy(before, added) ? store.cached(before) : null;
-        if (before != null && earlier != null) {
-            postings = earlier.mergedWith(postings, base - before.base);
-            added = new KeyRun(before.base, end, KeyRun.Size.of(postings), null, scan.openSegment);
+        var added = new KeyRun(base, end, postings, scan.openSegment);
+        if (before != null && before.postings != null && mayGrowBy(before, added)) {
+            added =
+                    new KeyRun(
+                            before.base,
+                            end,
+                            before.postings.mergedWith(postings, base - before.base),
+                            scan.openSegment);
             added.scannedBytes = before.scannedBytes;
             drop(before);
         }
         added.scannedBytes += scan.bytes;
         added.isFull =
-                added.size.bytes() >= sizes.cachedBytesMax()
+                added.bytes() >= sizes.growingBytesMax()
                         || added.scannedBytes >= sizes.unstoredBytesMax();
-        store.keep(added, postings);
         put(added);
-        return added.isFull;
+    }
+
+    /**
+     * Makes the runs in memory due that have at least this size, and returns whether there are any.
+     */
+    synchronized boolean endGrowth(long bytesMin) {
+        List<KeyRun> due =
+                runs.values().stream()
+                        .filter(run -> !run.isStored() && !run.isFull && run.bytes() >= bytesMin)
+                        .toList();
+        due.forEach(run -> run.isFull = true);
+        return !due.isEmpty();
+    }
+
+    /** Returns the run with this offset if it is stored and final. One in memory is stored soon. */
+    synchronized Optional<KeyRun> finalRunAt(long offset) {
+        Optional<KeyRun> found =
+                Optional.ofNullable(runAt(offset)).filter(run -> run.openSegment == 0);
+        found.ifPresent(run -> run.isFull = !run.isStored());
+        return found.filter(KeyRun::isStored);
+    }
+
+    synchronized List<KeyRun> all() {
+        return List.copyOf(runs.values());
     }
 
     private void put(KeyRun run) {
@@ -134,8 +162,7 @@ final class PartitionRuns {
     }
 
     private boolean mayGrowBy(KeyRun run, KeyRun next) {
-        return !run.isStored()
-                && !run.isMerging
+        return !run.isMerging
                 && !run.isFull
                 && run.isContinuedBy(next)
                 && next.end - run.base <= Postings.SPAN_MAX;
@@ -163,7 +190,7 @@ final class PartitionRuns {
         }
         followed = view;
         long start = isMostlyObsolete(view) ? view.sealedEndOffset() : view.startOffset();
-        boolean hasChanged = !allowsCopies(view) && dropCopies();
+        boolean hasChanged = followDrops(view.keys());
         for (KeyRun run : List.copyOf(runs.values())) {
             boolean isDecided = run.openSegment > 0 && isSealedIn(view, run.openSegment);
             if (run.end <= start || (isDecided && !isWithinItsSegment(view, run))) {
@@ -181,11 +208,17 @@ final class PartitionRuns {
         return view == followed;
     }
 
-    /** Drops the runs that have copies, and returns whether there were any. */
-    synchronized boolean dropCopies() {
-        List<KeyRun> due = runs.values().stream().filter(KeyRun::hasCopies).toList();
-        due.forEach(this::drop);
-        return !due.isEmpty();
+    /** A node that was down has missed a drop, unless the index has been needed again since. */
+    private boolean followDrops(KeyMetadata keys) {
+        boolean isDropped =
+                drops == UNKNOWN_DROPS
+                        ? keys.indexDrops() > 0 && !keys.isIndexed()
+                        : keys.indexDrops() > drops;
+        drops = Math.max(drops, keys.indexDrops());
+        if (isDropped) {
+            dropAll();
+        }
+        return isDropped;
     }
 
     /**
@@ -199,7 +232,7 @@ final class PartitionRuns {
         long postings =
                 runs.values().stream()
                         .filter(run -> run.end <= sealedEnd)
-                        .mapToLong(run -> run.size.postings())
+                        .mapToLong(run -> run.count)
                         .sum();
         long records = view.segments().stream().mapToLong(SegmentMetadata::records).sum();
         return postings > 2 * records + sizes.blockBytes() / Long.BYTES;
@@ -219,7 +252,7 @@ final class PartitionRuns {
                 .isPresent();
     }
 
-    /** Begins to store cached runs that are full, or are unlikely to grow. */
+    /** Begins to store the runs in memory that are full, or are unlikely to grow. */
     synchronized Optional<RunMerge> beginFlush() {
         List<KeyRun> all = List.copyOf(runs.values());
         List<KeyRun> growing = all.subList(Math.max(0, all.size() - GROWING_RUNS), all.size());
@@ -254,7 +287,7 @@ final class PartitionRuns {
         int count = 0;
         for (int at = 0; at < Math.min(from.size(), MERGED_RUNS_MAX); at++) {
             KeyRun run = from.get(at);
-            long weight = Math.max(run.size.bytes(), sizes.cachedBytesMax());
+            long weight = Math.max(run.bytes(), sizes.growingBytesMax());
             total += weight;
             largest = Math.max(largest, weight);
             boolean fits =
@@ -293,7 +326,7 @@ final class PartitionRuns {
         List<KeyRun> due =
                 runs.values().stream()
                         .filter(run -> run.isStored() && run.openSegment == 0 && !run.isSealed)
-                        .filter(run -> run.size.bytes() >= bytesMin)
+                        .filter(run -> run.bytes() >= bytesMin)
                         .toList();
         due.forEach(run -> run.isSealed = true);
         return due;
@@ -324,7 +357,7 @@ final class PartitionRuns {
         return floor != null && offset < floor.getValue().end ? floor.getValue() : null;
     }
 
-    private long baseAfter(long offset) {
+    synchronized long baseAfter(long offset) {
         return Objects.requireNonNullElse(runs.higherKey(offset), Long.MAX_VALUE);
     }
 }

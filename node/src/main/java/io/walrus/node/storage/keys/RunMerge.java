@@ -3,11 +3,13 @@ package io.walrus.node.storage.keys;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Writes adjacent runs as one stored run, in steps that each block a storage worker briefly. */
+/**
+ * Writes the topic offsets {@code [base, end)} of adjacent runs as one stored run, in steps that
+ * each block a storage worker briefly.
+ */
 final class RunMerge {
     private static final int STEP_PAGES = 512;
 
@@ -19,27 +21,40 @@ final class RunMerge {
     private final RunStore store;
     private final RunSizes sizes;
     private final long base;
+    private final long end;
     private final List<Cursor> cursors = new ArrayList<>();
 
     /** The next posting of each input, counted from the base of the output. */
     private final long[] heads;
 
-    private final Postings.Builder page = new Postings.Builder(0, 0);
-    private final Postings.Builder fences = new Postings.Builder(0, 0);
-    private final Postings.Builder groups = new Postings.Builder(0, 0);
+    private final Postings.Builder page = new Postings.Builder();
+    private final Postings.Builder fences = new Postings.Builder();
+    private final Postings.Builder groups = new Postings.Builder();
     private final @Nullable HashFilter filter;
     private int pageCount;
+    private int postingCount;
     private @Nullable KeyRun reading;
     private @Nullable KeyRun output;
 
     RunMerge(RunStore store, RunSizes sizes, List<KeyRun> inputs, String stream) {
+        this(store, sizes, inputs, inputs.get(0).base, inputs.get(inputs.size() - 1).end, stream);
+    }
+
+    RunMerge(
+            RunStore store,
+            RunSizes sizes,
+            List<KeyRun> inputs,
+            long base,
+            long end,
+            String stream) {
         this.store = store;
         this.sizes = sizes;
         this.inputs = inputs;
         this.stream = stream;
-        this.base = inputs.get(0).base;
+        this.base = base;
+        this.end = end;
         this.heads = new long[inputs.size()];
-        int postings = KeyRun.Size.ofAll(inputs).postings();
+        int postings = KeyRun.countOf(inputs);
         this.filter = postings <= sizes.filteredPostingsMax() ? new HashFilter(postings) : null;
     }
 
@@ -106,8 +121,7 @@ final class RunMerge {
 
     private KeyRun addSummary(List<ByteBuffer> entries) {
         var pages = new RunPages(stream, pageCount, sizes.groupPages(), groups.build());
-        long end = inputs.get(inputs.size() - 1).end;
-        var run = new KeyRun(base, end, KeyRun.Size.ofAll(inputs), pages, 0);
+        var run = new KeyRun(base, end, postingCount, pages);
         entries.add(RunPages.summaryOf(run));
         return run;
     }
@@ -124,6 +138,17 @@ final class RunMerge {
         }
 
         long head() {
+            for (Postings held = pageWithPosting(); held != null; held = pageWithPosting()) {
+                long offset = run.base + Postings.distanceOf(held.get(index));
+                if (base <= offset && offset < end) {
+                    return held.get(index) + run.base - base;
+                }
+                index++;
+            }
+            return END;
+        }
+
+        private @Nullable Postings pageWithPosting() {
             if ((current == null || index == current.size())
                     && nextPage < RunStore.pageCountOf(run)) {
                 reading = run;
@@ -131,9 +156,7 @@ final class RunMerge {
                 reading = null;
                 index = 0;
             }
-            return current == null || index == current.size()
-                    ? END
-                    : current.get(index) + run.base - base;
+            return current == null || index == current.size() ? null : current;
         }
 
         /** Adds the head to the output's page, and returns the next one. */
@@ -141,7 +164,8 @@ final class RunMerge {
             if (filter != null) {
                 filter.add(head);
             }
-            page.addAll(Objects.requireNonNull(current), index, index + 1, run.base - base);
+            page.add(head);
+            postingCount++;
             index++;
             return head();
         }

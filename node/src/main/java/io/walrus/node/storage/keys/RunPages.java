@@ -17,12 +17,13 @@ import java.util.Optional;
  *          posting of each group, as postings
  * </pre>
  *
- * Only the summary stays in memory, and it has 8 bytes for each group.
+ * Only the summary stays in memory, and it has 8 bytes for each group. The copied bytes are 0,
+ * except in the runs in which version 0.6.0 kept copies of records.
  *
  * @param groups the first posting of each group
  */
 record RunPages(String stream, int count, int groupPages, Postings groups) {
-    /** A run in another format is deleted, and the next read rebuilds it. */
+    /** A run in another format or with copies is deleted, and the next read rebuilds it. */
     private static final long FORMAT = 2;
 
     private static final int FIELDS_BYTES = 7 * Long.BYTES;
@@ -34,8 +35,8 @@ record RunPages(String stream, int count, int groupPages, Postings groups) {
                 .putLong(FORMAT)
                 .putLong(run.base)
                 .putLong(run.end)
-                .putLong(run.size.postings())
-                .putLong(run.size.copiedBytes())
+                .putLong(run.count)
+                .putLong(0)
                 .putLong(pages.count)
                 .putLong(pages.groupPages)
                 .put(groups)
@@ -50,11 +51,12 @@ record RunPages(String stream, int count, int groupPages, Postings groups) {
         }
         long base = in.getLong();
         long end = in.getLong();
-        var size = new KeyRun.Size((int) in.getLong(), in.getLong());
+        int count = (int) in.getLong();
+        boolean hasCopies = in.getLong() != 0;
         var pages =
                 new RunPages(stream, (int) in.getLong(), (int) in.getLong(), Postings.copyOf(in));
-        return offset == pages.count + pages.groups.size()
-                ? Optional.of(new KeyRun(base, end, size, pages, 0))
+        return offset == pages.count + pages.groups.size() && !hasCopies
+                ? Optional.of(new KeyRun(base, end, count, pages))
                 : Optional.empty();
     }
 

@@ -1,14 +1,10 @@
 package io.walrus.node.storage.keys;
 
-import java.util.function.IntSupplier;
-
 /**
  * The thresholds of the index. They follow the size of a packed block, so that a simulation with
  * small blocks reaches all of them. The comments give the defaults.
- *
- * @param partitions how many have an index on this node
  */
-record RunSizes(int blockBytes, IntSupplier partitions) {
+record RunSizes(int blockBytes) {
     /** 4 KiB. Each load scans a shorter end of the open segment again. */
     int indexedBytesMin() {
         return blockBytes / 16;
@@ -24,15 +20,12 @@ record RunSizes(int blockBytes, IntSupplier partitions) {
         return pageBytes() / Long.BYTES;
     }
 
-    /**
-     * From 64 to 256 KiB. Larger runs are stored less often, but each partition has one in the
-     * cache.
-     */
-    int cachedBytesMax() {
-        return blockBytes * Math.max(1, Math.min(4, 64 / Math.max(1, partitions.getAsInt())));
+    /** 64 KiB. A run in memory is stored at this size. */
+    int growingBytesMax() {
+        return blockBytes;
     }
 
-    /** 4 MiB. It limits both the scan that an eviction costs, and the runs that await the disk. */
+    /** 4 MiB. It limits both the scan that a restart costs, and the runs in memory. */
     long unstoredBytesMax() {
         return 64L * blockBytes;
     }

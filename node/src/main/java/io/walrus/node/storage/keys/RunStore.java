@@ -4,6 +4,7 @@ import io.walrus.node.storage.engine.HeldStreams;
 import io.walrus.node.storage.format.SegmentStreams;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.storage.packed.DescriptionCache;
+import io.walrus.wal.Entry;
 import io.walrus.wal.Wal;
 import io.walrus.wal.WalException;
 import java.nio.ByteBuffer;
@@ -14,18 +15,16 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the postings of runs, either in the cache or as {@link RunPages} in one stream for each
- * run. Thread-safe. The methods block for a stored run, and throw {@link WalException} if a run is
+ * Holds the postings of runs, either in memory or as {@link RunPages} in one stream for each run.
+ * Thread-safe. The methods block for a stored run, and throw {@link WalException} if a run is
  * unreadable.
  */
 final class RunStore {
     private final Wal wal;
     private final DescriptionCache cache;
     private final AtomicLong lastNumber = new AtomicLong();
-    private final AtomicLong copiedBytes = new AtomicLong();
     private final AtomicLong unstoredBytes = new AtomicLong();
 
     RunStore(Wal wal, DescriptionCache cache) {
@@ -35,8 +34,7 @@ final class RunStore {
 
     /** Returns the run in a stream from before a restart, if it is final and its end is intact. */
     Optional<KeyRun> open(String stream) {
-        lastNumber.accumulateAndGet(
-                Long.parseLong(stream.substring(stream.lastIndexOf('.') + 1)), Math::max);
+        lastNumber.accumulateAndGet(numberOf(stream), Math::max);
         try {
             long last = wal.endOffset(stream) - 1;
             Optional<KeyRun> run =
@@ -48,6 +46,10 @@ final class RunStore {
         } catch (WalException unreadable) {
             return Optional.empty();
         }
+    }
+
+    static long numberOf(String stream) {
+        return Long.parseLong(stream.substring(stream.lastIndexOf('.') + 1));
     }
 
     String newStream(StoredTopic topic) {
@@ -70,18 +72,9 @@ final class RunStore {
         HeldStreams.delete(wal, streams);
     }
 
-    void keep(KeyRun run, Postings postings) {
-        cache.keep(run, 0, postings, DescriptionCache.Reload.COSTLY);
-    }
-
     /** A filter is not stored, so it lasts only while lookups keep it in the cache. */
     void keep(KeyRun run, HashFilter filter) {
         cache.keep(run, 0, filter, DescriptionCache.Reload.CHEAP);
-    }
-
-    /** Returns the postings of a run that is not stored. Null means that they were evicted. */
-    @Nullable Postings cached(KeyRun run) {
-        return cache.find(run, Postings.class, 0);
     }
 
     /** Counts a run that has become a part of the index. */
@@ -95,18 +88,28 @@ final class RunStore {
     }
 
     private void count(KeyRun run, int sign) {
-        copiedBytes.addAndGet(sign * run.size.copiedBytes());
-        unstoredBytes.addAndGet(run.isFull ? sign * run.size.bytes() : 0);
+        if (!run.isStored()) {
+            unstoredBytes.addAndGet(sign * run.bytes());
+            cache.pin(sign * run.bytes());
+        }
     }
 
-    /** The size of the copies in all runs. */
-    long copiedBytes() {
-        return copiedBytes.get();
-    }
-
-    /** The size of the full runs that are still in the cache. */
+    /** The size of the runs in memory, which take their room from the cache. */
     long unstoredBytes() {
         return unstoredBytes.get();
+    }
+
+    long pinnedBytesMax() {
+        return cache.pinnedBytesMax();
+    }
+
+    long diskBytesOf(KeyRun run) {
+        return run.pages == null ? 0 : HeldStreams.measure(wal, run.pages.stream(), wal::usedBytes);
+    }
+
+    /** Returns some entries of a stream, for a copy on another node. */
+    List<byte[]> entries(String stream, long offset, int bytesMax) {
+        return wal.readAt(stream, offset, bytesMax).stream().map(Entry::bytes).toList();
     }
 
     /**
@@ -134,21 +137,16 @@ final class RunStore {
         }
     }
 
-    /** A run in the cache counts as one page. */
+    /** A run in memory counts as one page. */
     static int pageCountOf(KeyRun run) {
         return run.pages == null ? 1 : run.pages.count();
     }
 
     Postings page(KeyRun run, int number) {
         RunPages pages = run.pages;
-        Postings page =
-                pages == null
-                        ? cached(run)
-                        : read(pages.stream(), pages.offsetOfPage(number), Postings::copyOf);
-        if (page == null) {
-            throw new WalException(WalException.Kind.NO_TOPIC, "the run has left the cache");
-        }
-        return page;
+        return pages == null
+                ? Objects.requireNonNull(run.postings)
+                : read(pages.stream(), pages.offsetOfPage(number), Postings::copyOf);
     }
 
     private int pageOf(KeyRun run, RunPages pages, long posting) {

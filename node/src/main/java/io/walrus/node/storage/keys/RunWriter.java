@@ -17,26 +17,24 @@ import java.util.function.Function;
 
 /**
  * Stores, merges, seals and deletes runs in the background. Flushes have a job of their own,
- * because the cache would overflow behind a long merge. Any thread may call; nothing blocks.
+ * because scans would wait behind a long merge. Any thread may call; nothing blocks.
  */
 final class RunWriter {
     private static final long RETRY_MILLIS_MIN = 1_000;
     private static final long RETRY_MILLIS_MAX = 30_000;
 
-    /** A slower disk only costs evicted runs, so it must not make a read time out. */
+    /** A slower disk only costs another scan, so it must not make a read time out. */
     private static final long FLUSH_WAIT_MILLIS_MAX = 1_000;
 
     private final RunStore store;
-    private final RunSizes sizes;
     private final KeyIndex.Host host;
     private final Set<String> garbage = ConcurrentHashMap.newKeySet();
     private final Writes flushes;
     private final Writes merges;
     private final Deletions deletions;
 
-    RunWriter(RunStore store, RunSizes sizes, KeyIndex.Host host) {
+    RunWriter(RunStore store, KeyIndex.Host host) {
         this.store = store;
-        this.sizes = sizes;
         this.host = host;
         this.flushes = new Writes("storing", PartitionRuns::beginFlush);
         this.merges = new Writes("merging", PartitionRuns::beginMerge);
@@ -59,14 +57,28 @@ final class RunWriter {
         merges.add(partition);
     }
 
-    /** Completes when a scan may continue, so that it does not fill the cache with its runs. */
-    CompletionStage<?> afterBacklog() {
-        CompletionStage<Void> flushed = flushes.nextEnd;
-        return store.unstoredBytes() < sizes.unstoredBytesMax() || host.fault().get().isPresent()
-                ? CompletableFuture.completedStage(null)
+    /**
+     * Completes with true when the next run has been stored, or with false if the disk is too slow
+     * for that.
+     */
+    CompletionStage<Boolean> afterFlush() {
+        return host.fault().get().isPresent()
+                ? CompletableFuture.completedStage(false)
                 : host.scheduler()
-                        .within(FLUSH_WAIT_MILLIS_MAX, flushed, TimeoutException::new)
-                        .exceptionally(late -> null);
+                        .within(FLUSH_WAIT_MILLIS_MAX, flushes.nextEnd, TimeoutException::new)
+                        .handle((flushed, late) -> late == null);
+    }
+
+    /** Writes a run that has no inputs in the index, and adds it. */
+    CompletionStage<Void> add(PartitionRuns partition, RunMerge copy) {
+        return Stages.repeat(() -> merges.takeStep(copy))
+                .whenComplete(
+                        (done, failure) -> {
+                            copy.output()
+                                    .ifPresentOrElse(
+                                            partition::addStored, () -> deleteLater(copy.stream));
+                            check(partition);
+                        });
     }
 
     private abstract class Job extends JobRunner {

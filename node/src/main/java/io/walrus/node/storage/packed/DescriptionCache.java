@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>An item counts as at most a quarter of the limit. One that is larger than the whole cache is
  * therefore kept like any other, instead of being loaded for each read.
  *
- * <p>The cache lends up to a quarter of its limit to the {@link GrowingIndexes}.
+ * <p>The cache lends up to a quarter of its limit to the {@link GrowingIndexes}, and another
+ * quarter to the parts of key indexes that are not stored yet.
  *
  * <p>Thread-safe; nothing blocks. The lock guards all fields.
  */
@@ -87,6 +88,7 @@ public final class DescriptionCache {
     private final Ticker ticker;
     private long limitBytes = LIMIT_BYTES_DEFAULT;
     private long lentBytes;
+    private long pinnedBytes;
 
     public DescriptionCache(Scheduler scheduler) {
         this.ticker = Ticker.started(scheduler, TICK_MILLIS, this::dropUnused);
@@ -119,7 +121,9 @@ public final class DescriptionCache {
     }
 
     private void evict() {
-        while (usedBytes() > limitBytes - Math.min(lentBytes, lentBytesMax())) {
+        long elsewhere =
+                Math.min(lentBytes, lentBytesMax()) + Math.min(pinnedBytes, pinnedBytesMax());
+        while (usedBytes() > limitBytes - elsewhere) {
             Slots larger = cheap.bytes >= costly.bytes ? cheap : costly;
             remove(larger.byKey.keySet().iterator().next());
         }
@@ -129,6 +133,16 @@ public final class DescriptionCache {
     synchronized void lend(long bytes) {
         lentBytes += bytes;
         evict();
+    }
+
+    /** Like {@link #lend}, for postings of a key index. */
+    public synchronized void pin(long bytes) {
+        pinnedBytes += bytes;
+        evict();
+    }
+
+    public synchronized long pinnedBytesMax() {
+        return limitBytes / 4;
     }
 
     synchronized long lentBytes() {

@@ -36,6 +36,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PackedSegments {
 
+    /** Smaller blocks would cost more than a tenth of disk space. */
+    private static final int SMALL_BLOCK_BYTES = 16 << 10;
+
     /** A cursor of this name on the original records that it does not compress. */
     private static final String INCOMPRESSIBLE = "incompressible";
 
@@ -57,6 +61,7 @@ public final class PackedSegments {
     private final Consumer<StoredSegment> whenDamaged;
     private final BlockCodec codec;
     private final int blockBytes;
+    private volatile Predicate<StoredTopic> hasSmallBlocks = topic -> false;
     private final BlockCache cache;
     private final Descriptions descriptions;
     private final OriginalStreams originals;
@@ -243,6 +248,11 @@ public final class PackedSegments {
         featureLevel = source;
     }
 
+    /** Sets which partitions are read by key, and thus decompress a whole block for each record. */
+    public void smallBlocksIf(Predicate<StoredTopic> isReadByKey) {
+        hasSmallBlocks = isReadByKey;
+    }
+
     /** Whether this node writes zstd blocks, and accepts them in format 1. */
     public boolean hasZstd() {
         return codec == BlockCodec.ZSTD;
@@ -291,7 +301,9 @@ public final class PackedSegments {
                         count,
                         written,
                         compresses,
-                        blockBytes,
+                        hasSmallBlocks.test(segment.topic())
+                                ? Math.min(blockBytes, SMALL_BLOCK_BYTES)
+                                : blockBytes,
                         new TimeSlice(scheduler),
                         writing.newReservation());
         PackedWriter earlier = writers.put(segment, writer);

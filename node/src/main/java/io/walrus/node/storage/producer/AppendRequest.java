@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  *     stored
  * @param transaction null outside a transaction
  * @param condition null unless the append is conditional
+ * @param partitions the number of partitions by which the records were routed, or 0 if their sender
+ *     chose the partition. They are refused if the topic has another number
  */
 public record AppendRequest(
         List<ByteBuffer> payloads,
@@ -35,7 +37,8 @@ public record AppendRequest(
         boolean needsOffset,
         boolean isPatient,
         @Nullable InTransaction transaction,
-        @Nullable AppendCondition condition) {
+        @Nullable AppendCondition condition,
+        int partitions) {
 
     /** Entries that do not need a topic offset. */
     public AppendRequest(
@@ -57,7 +60,8 @@ public record AppendRequest(
                 false,
                 false,
                 null,
-                null);
+                null,
+                0);
     }
 
     /** Plain entries that stay together, for a segment that this node leads. */
@@ -126,7 +130,27 @@ public record AppendRequest(
                 true,
                 isPatient,
                 transaction,
-                required);
+                required,
+                partitions);
+    }
+
+    /** The same records, which are stored only while the topic has this many partitions. */
+    public AppendRequest routedBy(int count) {
+        return count == partitions
+                ? this
+                : new AppendRequest(
+                        payloads,
+                        isAtomic,
+                        isForwarded,
+                        segment,
+                        first,
+                        topicId,
+                        isRecords,
+                        needsOffset,
+                        isPatient,
+                        transaction,
+                        condition,
+                        count);
     }
 
     public boolean isConditional() {
@@ -209,6 +233,7 @@ public record AppendRequest(
                 needsOffset,
                 isPatient,
                 transaction,
-                condition);
+                condition,
+                partitions);
     }
 }

@@ -1,9 +1,11 @@
 package io.walrus.node.storage.remote;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FoldCommand;
+import io.walrus.metadata.KeyMetadata;
 import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.RetentionRule;
@@ -28,6 +30,8 @@ import java.util.stream.Stream;
  * @param formerOwners the names under which the cluster, or its original, has used the store
  * @param start the oldest entry that is neither removed nor trimmed
  * @param rows consecutive sealed segments, from that of the start to the last uploaded one
+ * @param growthEnds see {@link KeyMetadata}. Releases before 0.7.0 cannot read a catalog that has
+ *     any
  */
 public record PartitionCatalog(
         String clusterId,
@@ -36,7 +40,8 @@ public record PartitionCatalog(
         int partition,
         boolean hasTransactions,
         TrimPoint start,
-        List<Row> rows) {
+        List<Row> rows,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<Integer, Long> growthEnds) {
     static final Gzipped<PartitionCatalog> FORMAT =
             new Gzipped<>("catalog", PartitionCatalog.class, 64 << 20);
 
@@ -174,7 +179,8 @@ public record PartitionCatalog(
                         partition.partition(),
                         partition.transactions().isPresent(),
                         start,
-                        rowsOf(partition))
+                        rowsOf(partition),
+                        partition.keys().growthEnds())
                 .withoutTrimmedRows();
     }
 
@@ -208,10 +214,27 @@ public record PartitionCatalog(
         return rows.stream().flatMap(row -> row.copy().stream());
     }
 
+    /**
+     * Returns the ends for a topic that has this many partitions. If it has grown since this
+     * catalog was written, the partition's next leader has to record that end.
+     */
+    public SortedMap<Integer, Long> growthEndsWith(int partitions) {
+        return partitions <= topic.partitions() || growthEnds.isEmpty()
+                ? growthEnds
+                : KeyMetadata.of(growthEnds).grownTo(topic.partitions() + 1).growthEnds();
+    }
+
     /** Returns this catalog with other rows. */
     public PartitionCatalog withRows(List<Row> others) {
         return new PartitionCatalog(
-                clusterId, formerOwners, topic, partition, hasTransactions, start, others);
+                clusterId,
+                formerOwners,
+                topic,
+                partition,
+                hasTransactions,
+                start,
+                others,
+                growthEnds);
     }
 
     /**
@@ -226,7 +249,14 @@ public record PartitionCatalog(
                                 kept.get(0).baseOffset(),
                                 new CursorPosition(kept.get(0).number(), 0));
         return new PartitionCatalog(
-                clusterId, formerOwners, topic, partition, hasTransactions, first, kept);
+                clusterId,
+                formerOwners,
+                topic,
+                partition,
+                hasTransactions,
+                first,
+                kept,
+                growthEnds);
     }
 
     public byte[] encode() throws IOException {

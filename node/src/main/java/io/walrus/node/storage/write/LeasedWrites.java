@@ -9,7 +9,6 @@ import io.walrus.metadata.lease.LeaseGate;
 import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.lease.LeaseVerdict;
 import io.walrus.node.task.Scheduler;
-import io.walrus.protocol.Partition;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -51,10 +50,7 @@ public record LeasedWrites(
 
     @Override
     public int partitionCountOf(SegmentId segment) {
-        return view.get()
-                .topic(Partition.of(segment.topic()).topic())
-                .map(TopicMetadata::partitions)
-                .orElse(1);
+        return view.get().topic(segment.topic()).map(TopicMetadata::partitions).orElse(1);
     }
 
     @Override

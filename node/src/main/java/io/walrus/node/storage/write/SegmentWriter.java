@@ -300,6 +300,8 @@ public final class SegmentWriter {
                     refuse(next, "this node does not hold the lease");
                 } else if (next.request.isAfterMarker()) {
                     refuse(next, "the transaction has ended");
+                } else if (isMisrouted(next) && isNew(next)) {
+                    refuseMisrouted(next);
                 } else if (!producers.isNext(next)) {
                     answerNumbered(next);
                 } else if (next.request.isConditional()) {
@@ -422,6 +424,23 @@ public final class SegmentWriter {
         return true;
     }
 
+    /** The view is read for each append, so none passes after {@link #settle} has taken the end. */
+    private boolean isMisrouted(QueuedAppend append) {
+        int routedBy = append.request.partitions();
+        return routedBy > 0 && routedBy != gate.partitionCountOf(id);
+    }
+
+    /** Whether no attempt was stored. A refused append leaves a gap before its successors. */
+    private boolean isNew(QueuedAppend append) {
+        return producers.isNext(append) || producers.look(append) == ProducerTable.Look.GAP;
+    }
+
+    private void refuseMisrouted(QueuedAppend append) {
+        var outcome = new AppendOutcome.Misrouted(gate.partitionCountOf(id));
+        producers.refused(append);
+        report(append, () -> outcome);
+    }
+
     private boolean isKeyUnchanged(QueuedAppend append, long since) {
         return keys.isUnchanged(append.request.payloads().get(0), since, nextOffset);
     }
@@ -537,7 +556,7 @@ public final class SegmentWriter {
     private WriteBatch gather(QueuedAppend first) {
         WriteBatch write = alone(first);
         QueuedAppend next;
-        while ((next = queue.peek()) != null && write.takes(next)) {
+        while ((next = queue.peek()) != null && write.takes(next) && !isMisrouted(next)) {
             write.add(queue.poll());
         }
         return write;

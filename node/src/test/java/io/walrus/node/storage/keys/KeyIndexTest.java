@@ -3,6 +3,7 @@ package io.walrus.node.storage.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.KeyMetadata;
 import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
@@ -28,16 +29,19 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The stored form of the index, and how it meets its disk. The key of each offset is that offset
@@ -50,19 +54,9 @@ final class KeyIndexTest {
     private static final String STREAM = "k.orders.7.1";
 
     private final ManualScheduler scheduler = new ManualScheduler();
-    private final TopicMetadata topic =
-            new TopicMetadata(
-                    "orders",
-                    7,
-                    List.of(
-                            segment(1, 0, OptionalLong.of(RECORDS)),
-                            segment(2, RECORDS, OptionalLong.empty())),
-                    CursorPosition.START,
-                    new TreeMap<>(),
-                    ReadRule.AS_NODE);
+    private final TopicMetadata topic = withRecords(7, RECORDS);
     private final FailingWork failing = new FailingWork();
     private Optional<WriteFault> fault = Optional.empty();
-    private long freeBytes = Long.MAX_VALUE;
     private Executor workers = Runnable::run;
 
     @TempDir Path dir;
@@ -70,7 +64,7 @@ final class KeyIndexTest {
     @Test
     void writesAndReadsFormat2() throws IOException {
         withIndex((wal, index) -> scan(index));
-        List<String> golden = linesOf("key-run-2.hex");
+        List<String> golden = linesOf("key-run-2-without-copies.hex");
         withIndex(
                 (wal, index) -> {
                     assertThat(wal.readAt(STREAM, 0, 1 << 20))
@@ -81,11 +75,11 @@ final class KeyIndexTest {
                 });
     }
 
-    @Test
-    void runOfFormat1IsDeleted() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"key-run-1.hex", "key-run-2.hex"})
+    void runOfFormat1OrWithCopiesIsDeleted(String golden) throws IOException {
         try (Wal wal = Wal.open(WalOptions.in(dir))) {
-            linesOf("key-run-1.hex")
-                    .forEach(hex -> wal.append(STREAM, HexFormat.of().parseHex(hex)));
+            linesOf(golden).forEach(hex -> wal.append(STREAM, HexFormat.of().parseHex(hex)));
             wal.seal(STREAM);
         }
         withIndex(
@@ -100,7 +94,7 @@ final class KeyIndexTest {
     void damageAnywhereHidesNoRecord() throws IOException {
         withIndex((wal, index) -> scan(index));
         var rebuilds = new AtomicInteger();
-        for (int at = 64; at < Files.size(runFile()); at += 97) {
+        for (int at = 64; at < Files.size(runFile()); at += 29) {
             byte[] bytes = Files.readAllBytes(runFile());
             bytes[at] ^= 4;
             Files.write(runFile(), bytes);
@@ -140,30 +134,14 @@ final class KeyIndexTest {
     }
 
     @Test
-    void copiesGiveWayAsTheDiskFillsUp() {
-        withIndex(
-                (wal, index) -> {
-                    index.add(topic, keysOf(index, 0, 30), 30, true);
-                    freeBytes = 1_500;
-                    index.add(topic, keysOf(index, 30, RECORDS), RECORDS, true);
-                    index.monitor();
-                    assertThat(find(index, 3).offsets()).hasSize(5);
-                    assertThat(find(index, 3).copies()).containsOnlyKeys(3L, 13L, 23L);
-
-                    freeBytes = 100;
-                    index.monitor();
-                    assertThat(find(index, 3).indexedEnd()).isZero();
-                });
-    }
-
-    @Test
     void scanWaitsForTheDiskButNotForLong() {
         var queued = new ArrayDeque<Runnable>();
         workers = queued::add;
         withIndex(
                 (wal, index) -> {
+                    index.add(topic, keysOf(index, 0, 5_000), 5_000, false);
                     CompletableFuture<?> first =
-                            index.add(topic, keysOf(index, 0, 5_000), 5_000, false)
+                            index.add(topic, keysOf(index, 5_000, 6_000), 6_000, false)
                                     .toCompletableFuture();
                     assertThat(first).isNotDone();
                     scheduler.advance(1_000);
@@ -173,10 +151,62 @@ final class KeyIndexTest {
                             index.add(topic, keysOf(index, 5_000, 6_000), 6_000, false)
                                     .toCompletableFuture();
                     assertThat(second).isNotDone();
-                    while (!queued.isEmpty()) {
-                        queued.remove().run();
-                    }
+                    runAll(queued);
                     assertThat(second).isCompleted();
+                    assertThat(index.indexedEnd(withRecords(7, 6_000), 0)).isEqualTo(6_000);
+                });
+    }
+
+    /** Their runs need several times the memory that the index may use. */
+    @ParameterizedTest
+    @ValueSource(ints = {20, 1_000})
+    void noScanIsWastedIfManyPartitionsAreLoadedAtOnce(int records) {
+        var queued = new ArrayDeque<Runnable>();
+        workers = queued::add;
+        List<TopicMetadata> all =
+                LongStream.range(0, 200).mapToObj(id -> withRecords(id + 1, records)).toList();
+        withIndex(
+                (wal, index) -> {
+                    all.forEach(one -> index.add(one, keysOf(index, 0, records), records, true));
+                    runAll(queued);
+                    assertThat(all).allMatch(one -> index.indexedEnd(one, 0) == records);
+                    assertThat(wal.topics()).hasSizeGreaterThan(90);
+                });
+    }
+
+    @Test
+    void copyAddsOnlyThePartThatIsMissing(@TempDir Path other) {
+        withIndex(
+                (sourceWal, source) -> {
+                    scan(source);
+                    withIndex(
+                            other,
+                            (wal, index) -> {
+                                index.add(topic, keysOf(index, 0, 15), 15, false);
+                                index.add(topic, keysOf(index, 35, RECORDS), RECORDS, false);
+                                KeyIndex.RunSource peer =
+                                        (number, entry) -> source.readRun(topic, 15, number, entry);
+
+                                assertThat(index.copy(topic, 15, peer)).isCompletedWithValue(true);
+                                IntStream.range(0, 10)
+                                        .forEach(key -> assertWhole(find(index, key), key));
+                                assertThat(source.readRun(topic, 15, 99, 0))
+                                        .isCompletedWithValue(Optional.empty());
+                            });
+                });
+    }
+
+    @Test
+    void nodeThatWasDownFollowsADrop() {
+        withIndex((wal, index) -> scan(index));
+        TopicMetadata dropped = topic.withKeys(new KeyMetadata(new TreeMap<>(), false, 1));
+        withIndex(
+                (wal, index) -> {
+                    assertThat(index.diskBytes()).isEqualTo(wal.usedBytes(STREAM));
+                    index.find(dropped, hashOf(3), 0, first -> RECORDS);
+                    scheduler.advance(TICK_MILLIS);
+                    assertThat(wal.topics()).isEmpty();
+                    assertThat(index.diskBytes()).isZero();
                 });
     }
 
@@ -197,7 +227,17 @@ final class KeyIndexTest {
                 });
     }
 
+    private static void runAll(Queue<Runnable> queued) {
+        while (!queued.isEmpty()) {
+            queued.remove().run();
+        }
+    }
+
     private void withIndex(BiConsumer<Wal, KeyIndex> steps) {
+        withIndex(dir, steps);
+    }
+
+    private void withIndex(Path folder, BiConsumer<Wal, KeyIndex> steps) {
         var saturation =
                 new Saturation(
                         scheduler, new SyncTimes(scheduler::nanoTime, CompletableFuture::new));
@@ -208,9 +248,8 @@ final class KeyIndexTest {
                         new ClusterClock(scheduler),
                         failing,
                         () -> fault,
-                        bytes -> bytes <= freeBytes,
                         saturation);
-        try (Wal wal = Wal.open(WalOptions.in(dir))) {
+        try (Wal wal = Wal.open(WalOptions.in(folder))) {
             var index = new KeyIndex(wal, new DescriptionCache(scheduler), BLOCK_BYTES, host);
             index.addTickers((period, ticker) -> ticker.start(scheduler, TICK_MILLIS));
             steps.accept(wal, index);
@@ -223,27 +262,17 @@ final class KeyIndexTest {
     }
 
     private ScannedKeys keysOf(KeyIndex index, int from, int to) {
-        ScannedKeys keys = index.beginScan(topic, topic.firstSegment(), from);
+        ScannedKeys keys = index.beginScan(topic.firstSegment(), from);
         for (int offset = from; offset < to; offset++) {
-            RecordCopy copy = recordAt(offset);
-            keys.addRecord(hashOf(offset % 10), offset, copy.appendedMillis(), copy.record(), 0);
-            keys.addBytes(copy.record().remaining());
+            keys.addKey(hashOf(offset % 10), offset);
+            keys.addBytes(16);
         }
         return keys;
-    }
-
-    private static RecordCopy recordAt(long offset) {
-        return new RecordCopy(
-                1_000 + offset, StandardCharsets.US_ASCII.encode("the record at " + offset));
     }
 
     private static void assertWhole(Candidates found, int key) {
         List<Long> offsets = LongStream.range(0, 5).mapToObj(round -> 10 * round + key).toList();
         assertThat(found.offsets()).containsExactlyElementsOf(offsets);
-        assertThat(found.copies())
-                .isEqualTo(
-                        offsets.stream()
-                                .collect(Collectors.toMap(at -> at, KeyIndexTest::recordAt)));
     }
 
     private Candidates find(KeyIndex index, int key) {
@@ -264,6 +293,18 @@ final class KeyIndexTest {
         try (Stream<Path> files = Files.walk(dir.resolve("streams"))) {
             return files.filter(Files::isRegularFile).findFirst().orElseThrow();
         }
+    }
+
+    private static TopicMetadata withRecords(long id, int count) {
+        return new TopicMetadata(
+                "orders",
+                id,
+                List.of(
+                        segment(1, 0, OptionalLong.of(count)),
+                        segment(2, count, OptionalLong.empty())),
+                CursorPosition.START,
+                new TreeMap<>(),
+                ReadRule.AS_NODE);
     }
 
     private static SegmentMetadata segment(int number, long base, OptionalLong count) {

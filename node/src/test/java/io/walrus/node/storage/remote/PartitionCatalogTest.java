@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.internal.store.DirectoryStore;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CursorPosition;
+import io.walrus.metadata.KeyMetadata;
 import io.walrus.metadata.ReadRule;
 import io.walrus.metadata.RemoteCopy;
 import io.walrus.metadata.RetentionRule;
@@ -80,12 +81,25 @@ final class PartitionCatalogTest {
                     1,
                     true,
                     new TrimPoint(21, new CursorPosition(3, 1)),
-                    List.of(FOLDED, GAP, WITH_ABORTED));
+                    List.of(FOLDED, GAP, WITH_ABORTED),
+                    new TreeMap<>());
 
     @Test
     void formatStaysTheSame() throws IOException {
         try (InputStream golden = getClass().getResourceAsStream("catalog-1.json.gz")) {
             assertThat(PartitionCatalog.decode(golden.readAllBytes())).contains(GOLDEN);
+        }
+    }
+
+    @Test
+    void catalogKeepsTheEndsOfAGrownTopic() throws IOException {
+        try (InputStream golden = getClass().getResourceAsStream("catalog-1-grown.json.gz")) {
+            PartitionCatalog grown = PartitionCatalog.decode(golden.readAllBytes()).orElseThrow();
+
+            assertThat(grown.growthEnds()).isEqualTo(Map.of(2, 25L));
+            assertThat(PartitionCatalog.decode(grown.encode())).contains(grown);
+            assertThat(grown.growthEndsWith(4)).isEqualTo(Map.of(2, 25L, 3, KeyMetadata.PENDING));
+            assertThat(GOLDEN.growthEndsWith(4)).isEmpty();
         }
     }
 
