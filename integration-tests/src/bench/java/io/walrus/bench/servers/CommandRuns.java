@@ -1,5 +1,6 @@
 package io.walrus.bench.servers;
 
+import io.nats.client.PurgeOptions;
 import io.nats.client.Connection;
 import io.nats.client.JetStream;
 import io.nats.client.JetStreamApiException;
@@ -75,7 +76,7 @@ final class CommandRuns {
         try (LogConnection connection = server.connect()) {
             Client client =
                     connection instanceof NatsConnection
-                            ? new OfNats(server.port(), log)
+                            ? new OfNats(Nats.connect("nats://127.0.0.1:" + server.port()), log)
                             : new OfWalrus(server.port(), log);
             var run = new CommandRuns(client, readsFirst, span.start());
             try {
@@ -188,8 +189,8 @@ final class CommandRuns {
         private final String stream;
         private final Map<Thread, Subscription> inboxes = new ConcurrentHashMap<>();
 
-        OfNats(int port, String stream) throws Exception {
-            this.connection = Nats.connect("nats://127.0.0.1:" + port);
+        OfNats(Connection connection, String stream) throws Exception {
+            this.connection = connection;
             this.publisher =
                     connection.jetStream(
                             JetStreamOptions.builder().requestTimeout(PATIENCE).build());
@@ -229,6 +230,10 @@ final class CommandRuns {
                 }
                 versions.add(Long.valueOf(next.getHeaders().getFirst("Nats-Sequence")));
             }
+        }
+
+        void purgeBefore(long sequence) throws Exception {
+            streams.purgeStream(stream, PurgeOptions.builder().sequence(sequence).build());
         }
 
         /**

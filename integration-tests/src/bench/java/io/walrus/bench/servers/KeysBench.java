@@ -1,75 +1,68 @@
 package io.walrus.bench.servers;
 
 import io.walrus.bench.BenchCluster;
+import io.walrus.bench.Comparison;
 import io.walrus.bench.Samples;
 import io.walrus.bench.machine.Machine;
+import io.walrus.bench.wire.NatsCluster;
 import io.walrus.client.BlockingClient;
-import io.walrus.client.BlockingTopic;
 import io.walrus.client.Codec;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.RecordCommand;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 
 /**
- * The {@code keys} suite measures loads of aggregates on one node.
- *
- * <p>Each key has ten JSON events of about 100 bytes, which are spread evenly over the topic. That
- * is the worst case, since no two share a block. Thirty-two threads share one client, and pick keys
- * at random. A run fails if a load lacks an event. Both servers sync each command. JetStream is
- * filled without syncs and then restarted, and it loads a key with one batched direct get.
+ * The {@code keys} suite measures loads of {@link Aggregates} on three nodes, which sync each
+ * append. Each topic is read by key from its creation on, as an application's would be.
  */
 public final class KeysBench {
+    private static final List<String> ROWS = List.of("sizes", "pauses", "commands");
     private static final String USAGE =
-            "usage: keys   loads by key, beside NATS JetStream; it has no options";
-    private static final int EVENTS = 10;
-    private static final int THREADS = 32;
+            "usage: keys [--rows %s]   loads by key, beside NATS JetStream"
+                    .formatted(String.join(",", ROWS));
+    private static final String INDEX_BYTES = "walrus_key_index_bytes";
+    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final int NODES = 3;
     private static final int ROUNDS = 5;
     private static final int ROUND_SECONDS = 3;
     private static final int WARM_UP_SECONDS = 10;
-    private static final int BATCH = 100;
-    private static final int IN_FLIGHT = 10_000;
+    private static final int FIRST_LOADS = 100;
     private static final int FEW_KEYS = 50_000;
     private static final int MANY_KEYS = 500_000;
     private static final int COMMAND_KEYS = 1_000_000;
-    private static final String STREAM = "events";
-
-    private interface OnKey {
-        void run(String key) throws Exception;
-    }
 
     private interface Run {
         double measure(int seconds) throws Exception;
     }
 
-    private final BenchCluster node;
+    private final BenchCluster nodes;
     private final BlockingClient client;
     private final PrintStream out;
     private final Samples samples = new Samples();
 
-    private KeysBench(BenchCluster node, PrintStream out) {
-        this.node = node;
+    private KeysBench(BenchCluster nodes, PrintStream out) {
+        this.nodes = nodes;
         this.out = out;
         this.client =
                 WalrusClient.create(
-                                node.vertx(),
-                                new WalrusClientOptions().setAddresses(node.clientAddresses()))
+                                nodes.vertx(),
+                                new WalrusClientOptions().setAddresses(nodes.clientAddresses()))
                         .blocking();
     }
 
     /** Runs the suite and returns the exit code. */
     public static int run(String[] args, PrintStream out, PrintStream progress) throws Exception {
-        if (args.length > 1) {
+        boolean hasRows = args.length == 3 && args[1].equals("--rows");
+        List<String> rows = hasRows ? List.of(args[2].split(",", -1)) : ROWS;
+        if ((args.length > 1 && !hasRows) || !ROWS.containsAll(rows)) {
             progress.println(USAGE);
             return args[1].equals("--help") ? 0 : 2;
         }
@@ -79,115 +72,145 @@ public final class KeysBench {
         out.println(
                 Machine.describe(dir)
                         + "\n\n| Workload | Unit | Result | Reference | Ratio |\n|---|---|---:|---:|---:|");
-        try (var node =
-                new BenchCluster(
-                        "keys",
-                        1,
-                        new BenchCluster.Setup(dir, results, "", Duration.ofMinutes(5)))) {
+        try (var nodes =
+                new BenchCluster("keys", NODES, new BenchCluster.Setup(dir, results, "", PATIENCE))) {
             // Polling would count as the cost of a load.
-            node.set("WALRUS_BUSY_POLL", "0");
-            node.start();
-            var bench = new KeysBench(node, out);
-            bench.compareSizes();
-            bench.compareWithJetStream(dir);
+            nodes.set("WALRUS_BUSY_POLL", "0");
+            nodes.start();
+            new KeysBench(nodes, out).measure(rows, dir);
         }
         return 0;
     }
 
+    private void measure(List<String> rows, Path dir) throws Exception {
+        if (rows.contains("sizes")) {
+            compareSizes();
+            compareBlocks();
+        }
+        if (rows.contains("pauses") || rows.contains("commands")) {
+            long before = nodes.sum(INDEX_BYTES);
+            Aggregates accounts = fill(COMMAND_KEYS);
+            out.printf(
+                    Locale.ROOT,
+                    "| Index on each replica | bytes per record | %.1f | | |%n",
+                    (double) (nodes.sum(INDEX_BYTES) - before) / NODES / accounts.records());
+            if (rows.contains("pauses")) {
+                comparePauses(accounts);
+            }
+            if (rows.contains("commands")) {
+                compareWithJetStream(accounts, dir);
+            }
+        }
+    }
+
     private void compareSizes() throws Exception {
-        BlockingTopic<String, String> small = fill(FEW_KEYS);
-        double smallHeap = node.liveHeapMib();
-        BlockingTopic<String, String> large = fill(MANY_KEYS);
-        double largeHeap = node.liveHeapMib();
+        Aggregates small = fill(FEW_KEYS);
+        double smallHeap = nodes.liveHeapMib();
+        Aggregates large = fill(MANY_KEYS);
+        double largeHeap = nodes.liveHeapMib();
         compare(
                 "Server CPU for a load, 5,000,000 against 500,000 records | µs",
-                seconds -> cpuMicros(large, MANY_KEYS, 0, seconds),
-                seconds -> cpuMicros(small, FEW_KEYS, 0, seconds));
-        for (BlockingTopic<String, String> topic : List.of(small, large)) {
-            node.ask(new RecordCommand.Trim(topic.name(), 1)).await();
-            checked(topic.readKey(key(1), 1).entries().size());
-        }
+                seconds -> cpuMicros(large, 0, seconds),
+                seconds -> cpuMicros(small, 0, seconds));
+        trimFirst(small);
+        trimFirst(large);
         compare(
                 "The same after a trim | µs",
-                seconds -> cpuMicros(large, MANY_KEYS, 1, seconds),
-                seconds -> cpuMicros(small, FEW_KEYS, 1, seconds));
-        out.printf(
-                Locale.ROOT,
-                "| Live heap, 550,000 against 50,000 keys | MiB | %.1f | %.1f | %.2f |%n",
-                largeHeap,
-                smallHeap,
-                largeHeap / smallHeap);
+                seconds -> cpuMicros(large, 1, seconds),
+                seconds -> cpuMicros(small, 1, seconds));
+        print("Live heap, 550,000 against 50,000 keys | MiB", largeHeap, smallHeap);
     }
 
-    private void compareWithJetStream(Path dir) throws Exception {
-        Path data = Files.createTempDirectory(dir, "nats").toAbsolutePath();
-        var sizes = new Sizes(IN_FLIGHT, BATCH);
-        fillAndKill(Servers.natsIn(data, false, sizes));
-        try (LogServer server = Servers.natsIn(data, true, sizes)) {
-            var nats = new CommandRuns.OfNats(server.port(), STREAM);
-            Run theirs = seconds -> rate(key -> decide(nats, key), seconds);
+    private void compareBlocks() throws Exception {
+        print(
+                "Compressed records, read by key against not | bytes per record",
+                sealedBytes(readByKey(create("small-blocks", FEW_KEYS))),
+                sealedBytes(create("large-blocks", FEW_KEYS)));
+    }
+
+    private double sealedBytes(Aggregates aggregates) throws Exception {
+        String name = aggregates.topic().name();
+        aggregates.fill();
+        nodes.ask(new Command.Roll(name)).await();
+        awaitCompression();
+        return (double) nodes.call(any -> any.usage(name)).total().storedBytes()
+                / aggregates.records();
+    }
+
+    private void comparePauses(Aggregates accounts) throws Exception {
+        String name = accounts.topic().name();
+        accounts.repeat(accounts::decide, WARM_UP_SECONDS);
+        String rollover = "Longest pause at a rollover, commands against plain appends | ms";
+        for (int round = 0; round < ROUNDS; round++) {
+            addPauses(rollover, () -> nodes.ask(new Command.Roll(name)).await(), accounts);
+        }
+        print(rollover);
+        String kill = "The same after a kill of the leader | ms";
+        for (int round = 0; round < ROUNDS; round++) {
+            int leader = nodes.call(any -> any.topicState(name)).leaderNode() - 1;
+            addPauses(kill, () -> nodes.kill(leader), accounts);
+            nodes.restart(leader);
+            nodes.awaitHealthy();
+        }
+        print(kill);
+    }
+
+    private void addPauses(String row, Comparison.Step change, Aggregates accounts)
+            throws Exception {
+        CommandPauses.Millis longest = CommandPauses.around(change, accounts);
+        samples.add(row, "side 0", longest.commands());
+        samples.add(row, "side 1", longest.appends());
+    }
+
+    private void compareWithJetStream(Aggregates accounts, Path dir) throws Exception {
+        try (var servers = new NatsCluster(dir, false)) {
+            NatsAggregates nats = NatsAggregates.fill(servers, accounts.keys());
+            Run theirs = seconds -> rate(accounts, nats::decide, seconds);
             compare(
                     "Commands on a million keys, against JetStream | 1/s",
-                    commandsOn(fill(COMMAND_KEYS)),
+                    seconds -> rate(accounts, accounts::decide, seconds),
                     theirs);
-            nats.close();
+            trimFirst(accounts);
+            nats.trimFirst();
+            compare(
+                    "The same after a trim of both | 1/s",
+                    seconds -> rate(accounts, accounts::decideOnTheRest, seconds),
+                    theirs);
+            nats.disconnect();
         }
     }
 
-    private static Run commandsOn(BlockingTopic<String, String> topic) {
-        OnKey command =
-                key -> topic.decide(key, history -> List.of(event(checked(history.size()))));
-        return seconds -> rate(command, seconds);
+    private Aggregates create(String name, int keys) {
+        var created = new Aggregates(client.topic(name, Codec.string(), Codec.string()), keys);
+        created.topic().create();
+        return created;
     }
 
-    private static void decide(CommandRuns.OfNats nats, String key) throws Exception {
-        List<Long> versions;
-        do {
-            versions = nats.readAll(key);
-        } while (nats.append(key, versions.get(checked(versions.size()) - 1))
-                == CommandRuns.CONFLICT);
-    }
-
-    /** The first load builds the index. */
-    private BlockingTopic<String, String> fill(int keys) throws Exception {
-        BlockingTopic<String, String> topic =
-                client.topic("keys-" + keys, Codec.string(), Codec.string());
-        topic.create();
-        for (int first = 0; first < EVENTS * keys; first += BATCH) {
-            topic.appendAll(
-                    IntStream.range(first, first + BATCH)
-                            .mapToObj(at -> topic.record(key(at % keys), event(at / keys)))
-                            .toList());
+    private static Aggregates readByKey(Aggregates empty) {
+        for (int load = 0; load < FIRST_LOADS; load++) {
+            empty.topic().readKey(empty.randomKey());
         }
+        return empty;
+    }
+
+    /** Waits until the replicas have nearly all postings, which take a long each, on their disks. */
+    private Aggregates fill(int keys) throws Exception {
+        Aggregates aggregates = readByKey(create("keys-" + keys, keys));
+        double indexed = nodes.sum(INDEX_BYTES) + 0.95 * NODES * Long.BYTES * aggregates.records();
+        aggregates.fill();
         awaitCompression();
-        long startNanos = System.nanoTime();
-        checked(topic.readKey(key(0)).entries().size());
-        out.printf(
-                Locale.ROOT,
-                "| First load, %,d records | ms | %,d | | |%n",
-                EVENTS * keys,
-                (System.nanoTime() - startNanos) / 1_000_000);
-        return topic;
+        nodes.await("the key indexes", PATIENCE, () -> nodes.sum(INDEX_BYTES) >= indexed);
+        aggregates.load(aggregates.randomKey(), 0);
+        return aggregates;
     }
 
-    private static void fillAndKill(LogServer server) throws Exception {
-        try (LogConnection admin = server.connect()) {
-            admin.create(STREAM);
-        }
-        var nats = new CommandRuns.OfNats(server.port(), STREAM);
-        for (int at = 0; at < EVENTS * COMMAND_KEYS; at++) {
-            nats.publish(
-                    key(at % COMMAND_KEYS),
-                    event(at / COMMAND_KEYS),
-                    (at + 1) % (IN_FLIGHT / 2) == 0);
-        }
-        nats.close();
-        server.kill();
+    private void trimFirst(Aggregates aggregates) {
+        nodes.ask(new RecordCommand.Trim(aggregates.topic().name(), 1)).await();
     }
 
     private void awaitCompression() throws Exception {
         TimeUnit.SECONDS.sleep(1);
-        node.awaitCompression();
+        nodes.awaitCompression();
     }
 
     private void compare(String row, Run ours, Run reference) throws Exception {
@@ -201,6 +224,10 @@ public final class KeysBench {
                 samples.add(row, "side " + side, runs.get(side).measure(ROUND_SECONDS));
             }
         }
+        print(row);
+    }
+
+    private void print(String row) {
         out.printf(
                 Locale.ROOT,
                 "| %s | %,.0f | %,.0f | %s |%n",
@@ -210,59 +237,26 @@ public final class KeysBench {
                 samples.ratios(row, "side 0", "side 1").text("%.2f"));
     }
 
-    /** Each offset before {@code from} may cost a key one event. */
-    private double cpuMicros(BlockingTopic<String, String> topic, int keys, int from, int seconds)
-            throws Exception {
+    private void print(String row, double result, double reference) {
+        out.printf(
+                Locale.ROOT, "| %s | %.1f | %.1f | %.2f |%n", row, result, reference, result / reference);
+    }
+
+    private double cpuMicros(Aggregates aggregates, int from, int seconds) throws Exception {
         long before = cpuNanos();
-        OnKey load = key -> checked(from + topic.readKey(key, from).entries().size());
-        long loads = repeat(load, keys, seconds);
+        long loads = aggregates.repeat(key -> aggregates.load(key, from), seconds);
         return (cpuNanos() - before) / 1e3 / loads;
     }
 
     private long cpuNanos() {
-        return node.processes().get(0).info().totalCpuDuration().orElseThrow().toNanos();
+        return nodes.processes().stream()
+                .mapToLong(process -> process.info().totalCpuDuration().orElseThrow().toNanos())
+                .sum();
     }
 
-    private static double rate(OnKey command, int seconds) throws Exception {
+    private static double rate(Aggregates accounts, Aggregates.OnKey command, int seconds)
+            throws Exception {
         long startNanos = System.nanoTime();
-        return 1e9 * repeat(command, COMMAND_KEYS, seconds) / (System.nanoTime() - startNanos);
-    }
-
-    private static long repeat(OnKey work, int keys, int seconds) throws Exception {
-        long startNanos = System.nanoTime();
-        Callable<Long> loop =
-                () -> {
-                    long done = 0;
-                    for (;
-                            !BenchCluster.hasPassed(Duration.ofSeconds(seconds), startNanos);
-                            done++) {
-                        work.run(key(ThreadLocalRandom.current().nextInt(keys)));
-                    }
-                    return done;
-                };
-        return CommandRuns.sumInParallel(Collections.nCopies(THREADS, loop));
-    }
-
-    private static int checked(int events) {
-        if (events < EVENTS) {
-            throw new IllegalStateException(
-                    "expected at least %s events, got %s".formatted(EVENTS, events));
-        }
-        return events;
-    }
-
-    private static String key(int number) {
-        return "account-" + number;
-    }
-
-    private static String event(int version) {
-        var random = ThreadLocalRandom.current();
-        return "{\"type\":\"MoneyDeposited\",\"version\":"
-                + version
-                + ",\"cents\":"
-                + random.nextInt(100_000)
-                + ",\"currency\":\"EUR\",\"reference\":\""
-                + Long.toHexString(random.nextLong())
-                + "\"}";
+        return 1e9 * accounts.repeat(command, seconds) / (System.nanoTime() - startNanos);
     }
 }

@@ -109,16 +109,11 @@ final class Servers {
 
     /** One NATS server with JetStream. */
     static LogServer nats(Path parent, ServerRow row, Sizes sizes) throws Exception {
-        return natsIn(
-                Files.createTempDirectory(parent, "nats").toAbsolutePath(), row.isDurable(), sizes);
-    }
-
-    /** Likewise, with the data that a killed server has left in the directory. */
-    static LogServer natsIn(Path dir, boolean isDurable, Sizes sizes) throws Exception {
         if (!NatsCluster.isAvailable()) {
             throw new MissingServerException(
                     "there is no nats-server on the PATH, and no go to build it; install either of them");
         }
+        Path dir = Files.createTempDirectory(parent, "nats").toAbsolutePath();
         Path binary = NatsCluster.binary();
         int port = Peers.freePorts(1)[0];
         Path config = dir.resolve("server.conf");
@@ -129,7 +124,7 @@ final class Servers {
                         + "\njetstream { store_dir: \""
                         + dir.resolve("store")
                         + "\""
-                        + (isDurable ? ", sync_interval: always" : "")
+                        + (row.isDurable() ? ", sync_interval: always" : "")
                         + " }\n");
         return new Child(
                 dir, port, NatsConnection::new, sizes, binary.toString(), "-c", config.toString());

@@ -60,6 +60,20 @@ public final class NatsCluster implements Closeable {
                         + ports[1]
                         + ",nats://127.0.0.1:"
                         + ports[2];
+        startAll(isDurable);
+    }
+
+    /** Stops all servers cleanly, and starts them again with a sync for each entry. */
+    public void restartDurable() throws IOException, InterruptedException {
+        processes.forEach(Process::destroy);
+        for (Process process : processes) {
+            process.waitFor();
+        }
+        processes.clear();
+        startAll(true);
+    }
+
+    private void startAll(boolean isDurable) throws IOException {
         for (int i = 0; i < 3; i++) {
             Path config = dir.resolve("server" + i + ".conf");
             Files.writeString(
@@ -152,7 +166,7 @@ public final class NatsCluster implements Closeable {
     }
 
     /** Creates a stream with three replicas, and connects to its leader. */
-    Connection atLeaderOf(String subject) throws Exception {
+    public Connection atLeaderOf(String subject) throws Exception {
         StreamConfiguration stream =
                 StreamConfiguration.builder()
                         .name(subject)
@@ -173,7 +187,7 @@ public final class NatsCluster implements Closeable {
     }
 
     /** Connects to the leader of a stream or a consumer. */
-    Connection atLeader(ClusterInfo replicas) throws IOException, InterruptedException {
+    public Connection atLeader(ClusterInfo replicas) throws IOException, InterruptedException {
         String leader = replicas.getLeader();
         if (leader == null) {
             throw new IOException("NATS has not elected a leader yet");
