@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
 import io.walrus.client.BlockingTopic;
 import io.walrus.client.Codec;
 import io.walrus.client.KeyHistory;
@@ -139,13 +140,23 @@ final class KeyedTopics implements AutoCloseable {
     }
 
     /**
-     * Checks that a node's first loads use the release's index. Call this before any other read by
-     * key, which would build a new one.
+     * Checks that a node's first loads use the release's index, and that its copies of records are
+     * removed. Call this before any other read by key, which would build a new one.
      */
     void checkIndexIsUsed() {
         assertThat(IntStream.range(0, members.count()))
                 .as("the nodes, counted from 0, of which one must load without a scan")
                 .anyMatch(node -> !isScanned(node, SMALL_KEY) && !isScanned(node, LARGE_KEY));
+        for (int turn = 0; turn < members.count(); turn++) {
+            int node = turn;
+            await().atMost(TIMEOUT)
+                    .until(() -> indexBytes(node) < INDEXED_RECORDS * COPIED_BYTES / 4);
+        }
+    }
+
+    private long indexBytes(int node) throws IOException {
+        String usage = members.ask(node, "USAGE indexed");
+        return new JsonObject(usage.substring(usage.indexOf('{'))).getLong("index_bytes", 0L);
     }
 
     /** Loads a key through one node, and returns whether that has read other keys' records too. */

@@ -17,14 +17,10 @@ import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.task.Backoff;
 import io.walrus.node.task.JobOutcomes;
 import io.walrus.node.task.JobRunner;
-import io.walrus.protocol.PinnedCommand;
-import io.walrus.protocol.Reply;
-import io.walrus.protocol.internal.KeyRunCommand;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -215,22 +211,9 @@ final class KeyIndexer extends JobRunner {
     }
 
     private CompletionStage<Boolean> copyFrom(NodeMetadata node, TopicMetadata topic, long from) {
+        KeyIndex.RunSource peer = PeerQuestion.keyRun(peers, node, topic, from);
         KeyIndex.RunSource source =
-                (number, firstEntry) -> {
-                    var read = new KeyRunCommand(topic.name(), from, number, firstEntry);
-                    return outcomes.progress()
-                            .during(peers.askBriefly(node, new PinnedCommand(topic.id(), 0, read)))
-                            .thenApply(KeyIndexer::partIn);
-                };
+                (number, firstEntry) -> outcomes.progress().during(peer.read(number, firstEntry));
         return index.copy(topic, from, source).exceptionally(failure -> false);
-    }
-
-    private static Optional<KeyIndex.RunPart> partIn(Reply reply) {
-        return reply instanceof Reply.Batch batch
-                ? Optional.of(
-                        new KeyIndex.RunPart(
-                                batch.nextOffset(),
-                                batch.entries().stream().map(Buffer::getBytes).toList()))
-                : Optional.empty();
     }
 }

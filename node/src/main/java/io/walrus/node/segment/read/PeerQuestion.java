@@ -5,14 +5,17 @@ import io.walrus.internal.KeyPage;
 import io.walrus.internal.backup.DigestReply;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
+import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.peer.PeerLinks;
 import io.walrus.node.storage.format.StoredSegment;
+import io.walrus.node.storage.keys.KeyIndex;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.KeyRunCommand;
 import io.walrus.report.ReportJson;
 import io.walrus.text.JsonText;
 import java.util.List;
@@ -53,6 +56,25 @@ public record PeerQuestion<T>(
                 request.spansSegments() ? new RecordCommand.History(read) : read,
                 KeyPage::of,
                 KeyPage::isAtEnd);
+    }
+
+    /** Reads another node's run of the key index that has a topic offset. */
+    static KeyIndex.RunSource keyRun(
+            PeerLinks peers, NodeMetadata node, TopicMetadata topic, long offset) {
+        return (number, firstEntry) -> {
+            var read = new KeyRunCommand(topic.name(), offset, number, firstEntry);
+            return peers.askBriefly(node, new PinnedCommand(topic.id(), 0, read))
+                    .thenApply(PeerQuestion::runPartIn);
+        };
+    }
+
+    private static Optional<KeyIndex.RunPart> runPartIn(Reply reply) {
+        return reply instanceof Reply.Batch batch
+                ? Optional.of(
+                        new KeyIndex.RunPart(
+                                batch.nextOffset(),
+                                batch.entries().stream().map(Buffer::getBytes).toList()))
+                : Optional.empty();
     }
 
     CompletionStage<T> ask(

@@ -67,6 +67,10 @@ final class KeyRun {
         return pages != null;
     }
 
+    boolean hasCopies() {
+        return pages != null && pages.hasCopies();
+    }
+
     /** Whether one run could replace this one and the other. */
     boolean isContinuedBy(KeyRun next) {
         return end == next.base && openSegment == next.openSegment;

@@ -182,7 +182,7 @@ final class PartitionRuns {
 
     /**
      * Drops the runs that a view shows to be useless or wrong, and confirms others. Returns whether
-     * any has changed.
+     * any has changed, or has to.
      */
     synchronized boolean follow(TopicMetadata view) {
         if (isFollowed(view)) {
@@ -198,7 +198,7 @@ final class PartitionRuns {
             } else if (isDecided) {
                 run.openSegment = 0;
             }
-            hasChanged |= isDecided || run.end <= start;
+            hasChanged |= isDecided || run.end <= start || run.hasCopies();
         }
         return hasChanged;
     }
@@ -263,8 +263,12 @@ final class PartitionRuns {
                 1);
     }
 
-    /** Begins to merge stored runs, so that their number stays logarithmic. */
+    /** Begins to merge stored runs, so that their number stays logarithmic, or to drop copies. */
     synchronized Optional<RunMerge> beginMerge() {
+        List<KeyRun> withCopies = runs.values().stream().filter(KeyRun::hasCopies).toList();
+        if (!withCopies.isEmpty()) {
+            return begin(withCopies, 1);
+        }
         return begin(
                 runs.values().stream().filter(KeyRun::isStored).toList(),
                 isScanning ? SCAN_MERGE_GROWTH_MIN : MERGE_GROWTH_MIN);

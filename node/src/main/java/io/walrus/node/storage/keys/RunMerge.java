@@ -120,7 +120,7 @@ final class RunMerge {
     }
 
     private KeyRun addSummary(List<ByteBuffer> entries) {
-        var pages = new RunPages(stream, pageCount, sizes.groupPages(), groups.build());
+        var pages = new RunPages(stream, pageCount, sizes.groupPages(), groups.build(), false);
         var run = new KeyRun(base, end, postingCount, pages);
         entries.add(RunPages.summaryOf(run));
         return run;

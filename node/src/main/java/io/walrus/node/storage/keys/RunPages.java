@@ -18,12 +18,13 @@ import java.util.Optional;
  * </pre>
  *
  * Only the summary stays in memory, and it has 8 bytes for each group. The copied bytes are 0,
- * except in the runs in which version 0.6.0 kept copies of records.
+ * except in the runs of version 0.6.0, whose pages may have copies of records after their postings.
+ * Such a run is used, and written again without them.
  *
  * @param groups the first posting of each group
  */
-record RunPages(String stream, int count, int groupPages, Postings groups) {
-    /** A run in another format or with copies is deleted, and the next read rebuilds it. */
+record RunPages(String stream, int count, int groupPages, Postings groups, boolean hasCopies) {
+    /** A run in another format is deleted, and the next read rebuilds it. */
     private static final long FORMAT = 2;
 
     private static final int FIELDS_BYTES = 7 * Long.BYTES;
@@ -54,8 +55,13 @@ record RunPages(String stream, int count, int groupPages, Postings groups) {
         int count = (int) in.getLong();
         boolean hasCopies = in.getLong() != 0;
         var pages =
-                new RunPages(stream, (int) in.getLong(), (int) in.getLong(), Postings.copyOf(in));
-        return offset == pages.count + pages.groups.size() && !hasCopies
+                new RunPages(
+                        stream,
+                        (int) in.getLong(),
+                        (int) in.getLong(),
+                        Postings.copyOf(in),
+                        hasCopies);
+        return offset == pages.count + pages.groups.size()
                 ? Optional.of(new KeyRun(base, end, count, pages))
                 : Optional.empty();
     }
