@@ -55,7 +55,7 @@ final class KeyConditions {
     private final Set<Future<?>> delayed = ConcurrentHashMap.newKeySet();
 
     /** Oldest first, and guarded by its own lock. */
-    private final Map<Returned, Integer> partitionCounts = new LinkedHashMap<>();
+    private final Map<Returned, KeyOffset> positions = new LinkedHashMap<>();
 
     /**
      * @param checks sends the requests that an append waits for, which must not wait for appends
@@ -116,7 +116,7 @@ final class KeyConditions {
                                 new KeyLoad.Result(
                                         part.entries(),
                                         query.topic(),
-                                        new KeyOffset(part.nextOffset(), 1),
+                                        new KeyOffset(part.nextOffset(), 1, 0),
                                         true,
                                         part.isFull() ? KeyLoad.Stop.PAGE_FULL : KeyLoad.Stop.END));
     }
@@ -203,7 +203,8 @@ final class KeyConditions {
                                                 new Partition(topic, Partitioner.ofKey(key, count))
                                                         .name(),
                                                 key,
-                                                new KeyOffset(since.offset(), count),
+                                                new KeyOffset(
+                                                        since.offset(), count, since.lateRecords()),
                                                 batch));
         if (isDelayed) {
             delayed.add(appended);
@@ -255,7 +256,10 @@ final class KeyConditions {
         return batch.appendIfUnchanged(name, since.partitions(), since.offset())
                 .map(
                         end -> {
-                            remember(topic, key, new KeyOffset(end, since.partitions()));
+                            remember(
+                                    topic,
+                                    key,
+                                    new KeyOffset(end, since.partitions(), since.lateRecords()));
                             return end;
                         })
                 .recover(failure -> afterLearningFrom(topic, failure));
@@ -263,10 +267,10 @@ final class KeyConditions {
 
     private void remember(String topic, Buffer key, KeyOffset offset) {
         var returned = new Returned(topic, key, offset.offset());
-        synchronized (partitionCounts) {
-            partitionCounts.put(returned, offset.partitions());
-            if (partitionCounts.size() > OFFSETS_MAX) {
-                partitionCounts.remove(partitionCounts.keySet().iterator().next());
+        synchronized (positions) {
+            positions.put(returned, offset);
+            if (positions.size() > OFFSETS_MAX) {
+                positions.remove(positions.keySet().iterator().next());
             }
         }
     }
@@ -277,8 +281,8 @@ final class KeyConditions {
             return decoded;
         }
         var returned = new Returned(topic, key, number);
-        synchronized (partitionCounts) {
-            return new KeyOffset(number, partitionCounts.getOrDefault(returned, 0));
+        synchronized (positions) {
+            return positions.getOrDefault(returned, decoded);
         }
     }
 

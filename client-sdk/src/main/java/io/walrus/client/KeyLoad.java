@@ -9,15 +9,16 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * One load of a key from a partitioned topic. The history consists of the key's {@linkplain Stay
  * stays}, and a condition in the current partition covers all of them.
  *
  * <p>A stay ends at the offset that its partition recorded when the topic grew. Clients that send
- * no number of partitions may still append there afterwards, so the key's last stay in a former
- * partition is read up to that partition's end. Gaps and open transactions after the recorded end
- * do not affect the load.
+ * no number of partitions may still append {@link LateRecords} there, so the key's last stay in a
+ * former partition is read up to that partition's end. Gaps and open transactions after the
+ * recorded end do not affect the load.
  *
  * <p>Earlier releases recorded no ends. If such a growth has made a key return to a partition, its
  * partitions are read whole and merged by time.
@@ -42,7 +43,10 @@ final class KeyLoad {
     record Result(
             List<Entry> entries, String partition, KeyOffset next, boolean isPlain, Stop stop) {
         long nextOffset() {
-            return isPlain ? next.offset() : next.encode();
+            if (isPlain) {
+                return next.offset();
+            }
+            return next.lateRecords() > 0 ? next.encode() : next.encodeUncounted();
         }
     }
 
@@ -82,28 +86,77 @@ final class KeyLoad {
     Future<Result> run(KeyQuery query, KeyOffset recalled) {
         KeyOffset from = query.position();
         if (from.equals(KeyOffset.START)) {
-            long pageBytes = mergesByTime ? KeyRead.NO_END : query.pageBytes();
-            return new Walk(query.acceptsGaps(), pageBytes, true).from(route(), 0);
+            return whole(query);
+        }
+        var walk = new Walk(query.acceptsGaps(), query.pageBytes(), from.partitions() == 0);
+        if (recalled.partitions() == 0) {
+            return checkPlain(from.offset())
+                    .compose(
+                            former ->
+                                    former.entries().isEmpty() && !isAmbiguous(from.offset())
+                                            ? walk.from(List.of(current), from.offset())
+                                            : Future.failedFuture(foreignOffset(from)));
         }
         List<Stay> left =
                 stays.stream().filter(stay -> stay.count() >= recalled.partitions()).toList();
-        boolean isEncoded = from.partitions() > 0;
-        Future<Boolean> isValid =
-                recalled.partitions() == 0
-                        ? checkPlain(from.offset())
-                                .map(
-                                        former ->
-                                                former.entries().isEmpty()
-                                                        && !isAmbiguous(from.offset()))
-                        : Future.succeededFuture(
-                                left.size() == 1
-                                        || (isEncoded && !left.isEmpty() && !mergesByTime));
-        var walk = new Walk(query.acceptsGaps(), query.pageBytes(), !isEncoded);
-        return isValid.compose(
-                valid ->
-                        valid
-                                ? walk.from(isEncoded ? left : List.of(current), from.offset())
-                                : Future.failedFuture(foreignOffset(from)));
+        if (left.isEmpty() || (left.size() > 1 && !mayFollowKey(from, left))) {
+            return Future.failedFuture(foreignOffset(from));
+        }
+        var reads = new KeyRead(requests, key, KeyRead.NO_END);
+        return LateRecords.find(reads, lateRangesBefore(left.get(0), from.offset()), recalled)
+                .compose(
+                        late ->
+                                late.isPresent()
+                                        ? walk.after(late.get()).from(left, from.offset())
+                                        : Future.failedFuture(unclearLateRecords(from)));
+    }
+
+    /** Records that are merged by time form a single page, so an incomplete one must be empty. */
+    private Future<Result> whole(KeyQuery query) {
+        long pageBytes = mergesByTime ? KeyRead.NO_END : query.pageBytes();
+        return new Walk(query.acceptsGaps(), pageBytes, true)
+                .from(route(), 0)
+                .map(
+                        read ->
+                                mergesByTime && query.isPaged() && read.stop() != Stop.END
+                                        ? new Result(
+                                                List.of(),
+                                                partition(),
+                                                KeyOffset.START,
+                                                true,
+                                                read.stop())
+                                        : read);
+    }
+
+    /** Late records become a part of a later stay if the key returns to their partition. */
+    private boolean mayFollowKey(KeyOffset from, List<Stay> left) {
+        List<Integer> visited =
+                stays.subList(0, stays.size() - left.size() + 1).stream()
+                        .map(Stay::partition)
+                        .toList();
+        boolean returns = left.stream().skip(1).map(Stay::partition).anyMatch(visited::contains);
+        return from.isCounted() && !mergesByTime && (from.lateRecords() == 0 || !returns);
+    }
+
+    private List<KeyRead.Range> lateRangesBefore(Stay position, long offset) {
+        return stays.stream()
+                .filter(stay -> stay.count() <= position.count() && lateStartOf(stay).isPresent())
+                .map(
+                        stay ->
+                                new KeyRead.Range(
+                                        layout.nameOf(stay.partition()),
+                                        lateStartOf(stay).orElseThrow(),
+                                        stay.equals(position) ? offset : KeyRead.NO_END,
+                                        0,
+                                        layout.idOf(stay.partition()),
+                                        0))
+                .toList();
+    }
+
+    private OptionalLong lateStartOf(Stay stay) {
+        return mergesByTime || returnsAfter(stay)
+                ? OptionalLong.empty()
+                : layout.recordedEndOf(stay);
     }
 
     /**
@@ -147,9 +200,10 @@ final class KeyLoad {
         }
         var route = new ArrayList<Stay>();
         int firstCount = layout.growth.counts().get(0);
-        layout.growth
-                .pathOf(key)
-                .former()
+        stays.stream()
+                .map(Stay::partition)
+                .distinct()
+                .filter(index -> index != current.partition())
                 .forEach(index -> route.add(new Stay(index, firstCount, 0)));
         route.add(current);
         return route;
@@ -162,6 +216,7 @@ final class KeyLoad {
         private final List<List<Entry>> parts = new ArrayList<>();
         private final List<Future<Void>> agedFences = new ArrayList<>();
         private boolean isPlain;
+        private int lateRecords;
         private Stop stop = Stop.END;
         private KeyOffset next = KeyOffset.START;
 
@@ -169,6 +224,13 @@ final class KeyLoad {
             this.acceptsGaps = acceptsGaps;
             this.reads = new KeyRead(requests, key, pageBytes);
             this.isPlain = mayBePlain;
+        }
+
+        Walk after(LateRecords late) {
+            lateRecords = late.count();
+            parts.add(late.unseen());
+            isPlain &= late.unseen().isEmpty();
+            return this;
         }
 
         Future<Result> from(List<Stay> route, long offset) {
@@ -229,6 +291,12 @@ final class KeyLoad {
                 isPlain = false;
                 agedFences.add(fence.aged());
             }
+            long lateStart = lateStartOf(stay).orElse(KeyRead.NO_END);
+            lateRecords +=
+                    (int)
+                            part.entries().stream()
+                                    .filter(one -> one.topicOffset() >= lateStart)
+                                    .count();
             Future<Boolean> isHidden =
                     part.isFull() || part.nextOffset() >= fence.end()
                             ? Future.succeededFuture(false)
@@ -244,7 +312,7 @@ final class KeyLoad {
         private Stop add(Stay stay, KeyRead.Part part, boolean isHidden) {
             parts.add(part.entries());
             if (stop == Stop.END) {
-                next = new KeyOffset(part.nextOffset(), stay.count());
+                next = new KeyOffset(part.nextOffset(), stay.count(), lateRecords);
                 stop =
                         part.isFull()
                                 ? Stop.PAGE_FULL
@@ -287,6 +355,14 @@ final class KeyLoad {
                             .removeFirst());
         }
         return merged;
+    }
+
+    private WalrusClientException unclearLateRecords(KeyOffset from) {
+        return WalrusClientException.notSent(
+                WalrusClientException.Kind.INVALID,
+                "offset %s of %s may not cover the records that reached the key's former partition after partitions were added; discard the snapshot, and read the key from offset 0, with readKeyPage if its history is long"
+                        .formatted(from.offset(), partition()),
+                null);
     }
 
     private WalrusClientException foreignOffset(KeyOffset from) {

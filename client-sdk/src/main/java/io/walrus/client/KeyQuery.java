@@ -45,6 +45,9 @@ record KeyQuery(String topic, Buffer key, long fromOffset, boolean isPaged) {
 
     /** Returns the query that continues after a result of this one. */
     KeyQuery after(KeyLoad.Result result) {
+        if (result.next().equals(KeyOffset.START)) {
+            return this;
+        }
         return new KeyQuery(
                 topic, key, acceptsGaps() ? -result.next().encode() : offsetAfter(result), isPaged);
     }

@@ -9,13 +9,10 @@ import io.walrus.internal.report.GrowthReport;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.report.TopicState;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** One life of a topic at one number of partitions, as operations on a key need it. Thread-safe. */
@@ -42,7 +39,7 @@ final class TopicLayout {
     final boolean isChecked;
 
     private final List<Long> ids;
-    private final Map<Integer, NavigableMap<Integer, Long>> recordedEnds = new HashMap<>();
+    private final GrowthReport report;
     private final Map<Integer, Fence> fences = new ConcurrentHashMap<>();
 
     /** When a node last confirmed the id and the number. */
@@ -54,8 +51,7 @@ final class TopicLayout {
         this.ids = state.partitionStates().stream().map(TopicState.Summary::topicId).toList();
         this.growth = PartitionGrowth.of(ids);
         this.isChecked = isChecked;
-        report.growthEnds()
-                .forEach((partition, ends) -> recordedEnds.put(partition, new TreeMap<>(ends)));
+        this.report = report;
     }
 
     long idOf(int partition) {
@@ -67,9 +63,7 @@ final class TopicLayout {
      * growth.
      */
     OptionalLong recordedEndOf(Stay stay) {
-        NavigableMap<Integer, Long> ends = recordedEnds.get(stay.partition());
-        Map.Entry<Integer, Long> end = ends == null ? null : ends.floorEntry(stay.leftAt());
-        return end == null ? OptionalLong.empty() : OptionalLong.of(end.getValue());
+        return report.endAt(stay.partition(), stay.leftAt());
     }
 
     /** Returns a former partition of the key whose leader had yet to record its end. */

@@ -564,8 +564,8 @@ public interface WalrusClient {
      * @return a future with the records. It fails with {@code GONE} if a part of the range was
      *     trimmed, removed by retention or lost, with {@code BAD_REQUEST} if the offset is beyond
      *     the end, and with the kind {@code INVALID} if the offset may belong to a former partition
-     *     of the key, or if the records need more than 64 MiB of memory. Use {@link #readKeyPage}
-     *     for such a history.
+     *     of the key or may not cover its records there, or if the records need more than 64 MiB of
+     *     memory. Use {@link #readKeyPage} for such a history.
      */
     default Future<KeyHistory<Entry>> readKey(String topic, Buffer key, long fromOffset) {
         throw new UnsupportedOperationException("this client does not support reading one key");

@@ -2,6 +2,7 @@ package io.walrus.internal.report;
 
 import io.walrus.report.ReportJson.OmitEmpty;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /**
  * The keys of the reply to STATE that are about added partitions.
@@ -17,4 +18,16 @@ public record GrowthReport(
 
     /** The end of a partition whose leader has yet to record it. */
     public static final long PENDING = -1;
+
+    /**
+     * Returns where a partition ended when its topic grew to this many partitions, unless an
+     * earlier release made that growth.
+     */
+    public OptionalLong endAt(int partition, int count) {
+        return growthEnds.getOrDefault(partition, Map.of()).entrySet().stream()
+                .filter(end -> end.getKey() <= count)
+                .max(Map.Entry.comparingByKey())
+                .map(end -> OptionalLong.of(end.getValue()))
+                .orElse(OptionalLong.empty());
+    }
 }
