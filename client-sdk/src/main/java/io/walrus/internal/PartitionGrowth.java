@@ -64,22 +64,6 @@ public record PartitionGrowth(List<Integer> counts) {
     }
 
     /**
-     * The partitions that a key has been in.
-     *
-     * @param former the others than its current one, in the order in which it first had them
-     * @param hasReturned whether it has had one of them twice, so that only the times order its
-     *     records
-     */
-    public record KeyPath(List<Integer> former, int current, boolean hasReturned) {}
-
-    public KeyPath pathOf(Buffer key) {
-        List<Integer> path = staysOf(key).stream().map(Stay::partition).toList();
-        int current = path.get(path.size() - 1);
-        List<Integer> former = path.stream().distinct().filter(one -> one != current).toList();
-        return new KeyPath(former, current, former.size() + 1 < path.size());
-    }
-
-    /**
      * A time during which a key was in one partition.
      *
      * @param count the last number of partitions during that time

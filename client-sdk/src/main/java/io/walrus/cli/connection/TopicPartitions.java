@@ -2,6 +2,9 @@ package io.walrus.cli.connection;
 
 import io.vertx.core.json.JsonObject;
 import io.walrus.cli.output.CliFailure;
+import io.walrus.internal.PartitionGrowth;
+import io.walrus.internal.report.GrowthReport;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.Partition;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
@@ -52,6 +55,22 @@ public record TopicPartitions(String name, TopicState state) {
         return isSeveral()
                 ? IntStream.range(0, count()).mapToObj(k -> new Partition(name, k).name()).toList()
                 : List.of(name);
+    }
+
+    /** The numbers of partitions that the topic has had; only 1 for the name of a partition. */
+    public PartitionGrowth growth() {
+        return PartitionGrowth.of(
+                state.partitionStates().stream()
+                        .limit(count())
+                        .map(TopicState.Summary::topicId)
+                        .toList());
+    }
+
+    /** Asks where the partitions ended when the topic grew, if it has. */
+    public GrowthReport growthEnds(ServerConnection connection) {
+        return growth().counts().size() == 1
+                ? new GrowthReport(false, Map.of())
+                : connection.call(new Command.State(name), GrowthReport.class);
     }
 
     /** The STATE of each partition, by name and in order. */

@@ -2,10 +2,12 @@ package io.walrus.cli.entry;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.connection.ServerConnection;
+import io.walrus.cli.connection.TopicPartitions;
 import io.walrus.client.Entry;
 import io.walrus.client.WalrusClient;
 import io.walrus.internal.KeyPage;
-import io.walrus.internal.PartitionGrowth;
+import io.walrus.internal.PartitionGrowth.Stay;
+import io.walrus.internal.report.GrowthReport;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PlacedRead;
@@ -14,7 +16,9 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +38,7 @@ final class KeyTail {
     private final Queue<KeyTail> formerPartitions = new ArrayDeque<>();
     private long topicId;
     private long next;
+    private long until = Long.MAX_VALUE;
     private long reportedGap = -1;
 
     KeyTail(
@@ -50,14 +55,35 @@ final class KeyTail {
     }
 
     /** Makes the records start with those of the key's former partitions. */
-    void precedeWith(PartitionGrowth.KeyPath path, List<String> names) {
-        for (int index : path.former()) {
-            formerPartitions.add(new KeyTail(connection, names.get(index), key, 0, notes));
+    void precedeWithFormerStays(TopicPartitions partitions) {
+        List<Stay> stays = partitions.growth().staysOf(key);
+        GrowthReport ends = partitions.growthEnds(connection);
+        var latest = new HashMap<Integer, Map.Entry<Stay, KeyTail>>();
+        for (Stay stay : stays) {
+            int index = stay.partition();
+            KeyTail part =
+                    stay.leftAt() == 0
+                            ? this
+                            : new KeyTail(connection, partitions.names().get(index), key, 0, notes);
+            Map.Entry<Stay, KeyTail> earlier = latest.put(index, Map.entry(stay, part));
+            if (earlier != null) {
+                part.next = Math.max(earlier.getValue().next, endOf(earlier.getKey(), ends));
+                earlier.getValue().until = part.next;
+            }
+            if (stay.leftAt() != 0) {
+                formerPartitions.add(part);
+            }
         }
-        if (path.hasReturned()) {
+    }
+
+    /** Without a recorded end, the later stay shows all records of the partition. */
+    private long endOf(Stay stay, GrowthReport ends) {
+        long end = ends.endAt(stay.partition(), stay.leftAt()).orElse(GrowthReport.PENDING);
+        if (end == GrowthReport.PENDING) {
             notes.accept(
                     "the key has returned to an earlier partition, so its records are shown by partition instead of in order");
         }
+        return end;
     }
 
     /** The topic offset up to which the partition has been read. */
@@ -87,7 +113,10 @@ final class KeyTail {
 
     /** Prints the next records before the current end, and returns their number. */
     long printFirst(long wanted, Consumer<Entry> printer) {
-        long end = connection.retry(() -> connection.client().offsets(partition)).end();
+        long end =
+                Math.min(
+                        until,
+                        connection.retry(() -> connection.client().offsets(partition)).end());
         long printed = 0;
         while (!formerPartitions.isEmpty()) {
             printed += formerPartitions.remove().printFirst(wanted - printed, printer);

@@ -15,11 +15,9 @@ import io.walrus.client.Entry;
 import io.walrus.client.Place;
 import io.walrus.client.TopicReader;
 import io.walrus.client.TopicReaderOptions;
-import io.walrus.internal.PartitionGrowth;
 import io.walrus.protocol.Partitioner;
 import io.walrus.report.TopicState;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -170,11 +168,7 @@ public final class TailCommand extends ServerCommand implements Runnable {
         long start = word == null ? 0 : word.offsetIn(connection.client(), name, state);
         var records = new KeyTail(connection, name, key, start, root()::note);
         if (start == 0 && partitions.isSeveral()) {
-            List<Long> ids =
-                    partitions.state().partitionStates().stream()
-                            .map(TopicState.Summary::topicId)
-                            .toList();
-            records.precedeWith(PartitionGrowth.of(ids).pathOf(key), partitions.names());
+            records.precedeWithFormerStays(partitions);
         }
         Consumer<Entry> printer = entry -> output.print(root(), entry, partitions.showsPartition());
         long left = wanted;

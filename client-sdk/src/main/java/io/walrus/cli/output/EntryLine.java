@@ -33,13 +33,15 @@ import org.jspecify.annotations.Nullable;
  * @param time when it was appended; null if that is not known
  * @param partition null if the topic has only one
  * @param topicOffset {@link StoredRecord#NO_OFFSET} if it is not known
+ * @param partitions the topic's number when the entry was appended; 0 unless the topic has grown
  */
 public record EntryLine(
         @Nullable Place place,
         @Nullable Instant time,
         TopicRecord record,
         @Nullable Integer partition,
-        long topicOffset) {
+        long topicOffset,
+        int partitions) {
 
     /** The field that holds the version of a line's format, which is 1 without it. */
     public static final String FORMAT = "walrus_format";
@@ -52,10 +54,23 @@ public record EntryLine(
     /** A control character is written as a backslash, a {@code u} and four digits. */
     private static final int ESCAPE_BYTES_MAX = 6;
 
+    public EntryLine(
+            @Nullable Place place,
+            @Nullable Instant time,
+            TopicRecord record,
+            @Nullable Integer partition,
+            long topicOffset) {
+        this(place, time, record, partition, topicOffset, 0);
+    }
+
     public static EntryLine of(Place place, StoredRecord stored, @Nullable Integer partition) {
         Instant time =
                 stored.appendedMillis() < 0 ? null : Instant.ofEpochMilli(stored.appendedMillis());
         return new EntryLine(place, time, stored.record(), partition, stored.topicOffset());
+    }
+
+    public EntryLine withPartitions(int count) {
+        return new EntryLine(place, time, record, partition, topicOffset, count);
     }
 
     public Buffer payload() {
@@ -81,6 +96,9 @@ public record EntryLine(
                 new JsonObject().put("segment", place.segment()).put("offset", place.offset());
         if (partition != null) {
             object.put("partition", partition);
+        }
+        if (partitions > 0) {
+            object.put("partitions", partitions);
         }
         if (withOffset && topicOffset != StoredRecord.NO_OFFSET) {
             object.put("topic_offset", topicOffset);

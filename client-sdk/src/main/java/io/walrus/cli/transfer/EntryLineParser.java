@@ -96,6 +96,7 @@ final class EntryLineParser {
     private final boolean isRecord;
     private TopicRecord attributes = TopicRecord.of(null);
     private @Nullable Integer partition;
+    private int partitions;
     private boolean isNullValue;
 
     private EntryLineParser(
@@ -208,7 +209,8 @@ final class EntryLineParser {
                 attributes.withValue(
                         key == null || payload == null ? payload : withKey(key, payload)),
                 partition,
-                topicOffset);
+                topicOffset,
+                partitions);
     }
 
     private void readField(JsonToken value) throws IOException {
@@ -276,6 +278,9 @@ final class EntryLineParser {
     private boolean readRecordField(JsonToken value) throws IOException {
         switch (field) {
             case "partition" -> partition = partition(value);
+            case "partitions" -> {
+                return readPartitions();
+            }
             case "headers" ->
                     attributes =
                             new TopicRecord(
@@ -305,15 +310,27 @@ final class EntryLineParser {
         return true;
     }
 
-    /** Tools that pad a column with nulls write its numbers as {@code 2.0}. */
-    private int partition(JsonToken value) throws IOException {
+    /** Earlier releases ignored a field of this name, so any other value is not an error. */
+    private boolean readPartitions() throws IOException {
+        int count = wholeNumber();
+        partitions = 1 <= count && count <= Partition.COUNT_MAX ? count : 0;
+        return partitions > 0;
+    }
+
+    /** Returns -1 for anything else. Tools that pad a column with nulls write {@code 2.0}. */
+    private int wholeNumber() throws IOException {
         String digits = parser.getText().replaceFirst("\\.0$", "");
-        if (!digits.matches("[0-9]{1,9}") || Integer.parseInt(digits) >= Partition.COUNT_MAX) {
+        return digits.matches("[0-9]{1,9}") ? Integer.parseInt(digits) : -1;
+    }
+
+    private int partition(JsonToken value) throws IOException {
+        int number = wholeNumber();
+        if (number < 0 || number >= Partition.COUNT_MAX) {
             throw invalid(
                     "\"partition\" must be a whole number from 0 to %d, found %s"
                             .formatted(Partition.COUNT_MAX - 1, found(value)));
         }
-        return Integer.parseInt(digits);
+        return number;
     }
 
     private Instant exactTime() throws IOException {

@@ -71,14 +71,17 @@ record ImportProgress(
                 if (named >= partitions) {
                     throw new IllegalArgumentException(
                             ("the entry belongs to partition %d, but %s has %s; add partitions with 'walrus"
-                                            + " topic partitions %s N', or use --repartition to choose partitions by key")
+                                            + " topic partitions %s N', or use --repartition to choose partitions by key%s")
                                     .formatted(
                                             named,
                                             topic,
                                             partitions == 1
                                                     ? "only partition 0"
                                                     : "partitions 0 to " + (partitions - 1),
-                                            topic));
+                                            topic,
+                                            line.partitions() == 0
+                                                    ? ""
+                                                    : ". If the topic is read by key, use --keep-growth instead of adding partitions"));
                 }
                 return named;
             }

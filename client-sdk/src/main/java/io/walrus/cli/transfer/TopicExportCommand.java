@@ -79,6 +79,7 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
     private boolean isGzip;
 
     private boolean hasTimes;
+    private long written;
 
     /** The transaction at which the export of a partition ends, by the name of the partition. */
     private final Map<String, OpenTransaction> stops = new LinkedHashMap<>();
@@ -89,7 +90,12 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
      * @param topicId of the partition that had the name when the export began
      */
     private record Range(
-            String name, long topicId, Place start, Place end, TombstoneDeadline tombstones) {}
+            String name, long topicId, Place start, Place end, TombstoneDeadline tombstones) {
+
+        Range from(Place later) {
+            return new Range(name, topicId, later, end, tombstones);
+        }
+    }
 
     @Override
     public void run() {
@@ -109,6 +115,7 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
                 GZIPOutputStream zipped = isGzip ? new GZIPOutputStream(out) : null;
                 write(
                         connection,
+                        partitions,
                         ranges(connection, partitions, start, Map.of()),
                         zipped == null ? out : zipped);
                 if (zipped != null) {
@@ -163,7 +170,7 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
             if (end.isTorn()) {
                 root().note("removed the incomplete end of " + file);
             }
-            write(connection, ranges, target.out());
+            write(connection, partitions, ranges, target.out());
         }
     }
 
@@ -279,32 +286,54 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
                 && err.code() == ErrorCode.GONE;
     }
 
-    private void write(ServerConnection connection, List<Range> ranges, OutputStream out)
+    private void write(
+            ServerConnection connection,
+            TopicPartitions partitions,
+            List<Range> ranges,
+            OutputStream out)
             throws IOException {
-        long count = 0;
+        written = 0;
         hasTimes = true;
-        for (Range range : ranges) {
-            String subject = ranges.size() == 1 ? "the topic" : range.name();
-            Optional<Range> rest = Optional.of(range);
-            for (int round = 0; rest.isPresent(); round++) {
-                if (round > EXTENSIONS_MAX) {
-                    throw CliFailure.refused(
-                            "%s is compacted and grows faster than it can be exported, so keys may be missing; run the same command again to resume, or use 'walrus backup'"
-                                    .formatted(range.name()));
+        var rests = new ArrayList<>(ranges);
+        for (ExportStage stage : ExportStage.of(connection, partitions)) {
+            for (int index = 0; index < rests.size() && stage.has(index); index++) {
+                Range range = rests.get(index);
+                String subject = ranges.size() == 1 ? "the topic" : range.name();
+                if (stage.isLast()) {
+                    writeRest(connection, range, stage, subject, out);
+                } else {
+                    rests.set(index, range.from(write(connection, range, stage, subject, out)));
                 }
-                count += write(connection, rest.get(), subject, out);
-                rest = extension(connection, rest.get());
             }
-            checkTombstones(connection, range);
         }
         stops.values().forEach(open -> root().note(open.note()));
         root().note(
                         "Exported %s%s."
                                 .formatted(
-                                        EntryWriter.counted(count),
+                                        EntryWriter.counted(written),
                                         hasTimes
                                                 ? ""
                                                 : " without their times, which this server does not report"));
+    }
+
+    private void writeRest(
+            ServerConnection connection,
+            Range range,
+            ExportStage stage,
+            String subject,
+            OutputStream out)
+            throws IOException {
+        Optional<Range> rest = Optional.of(range);
+        for (int round = 0; rest.isPresent(); round++) {
+            if (round > EXTENSIONS_MAX) {
+                throw CliFailure.refused(
+                        "%s is compacted and grows faster than it can be exported, so keys may be missing; run the same command again to resume, or use 'walrus backup'"
+                                .formatted(range.name()));
+            }
+            write(connection, rest.get(), stage, subject, out);
+            rest = extension(connection, rest.get());
+        }
+        checkTombstones(connection, range);
     }
 
     /**
@@ -342,8 +371,15 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
         }
     }
 
-    /** Returns the number of entries. */
-    private long write(ServerConnection connection, Range range, String subject, OutputStream out)
+    /**
+     * Writes the start of a range, as far as it belongs to a stage, and returns where that ends.
+     */
+    private Place write(
+            ServerConnection connection,
+            Range range,
+            ExportStage stage,
+            String subject,
+            OutputStream out)
             throws IOException {
         TopicReader reader =
                 connection
@@ -360,15 +396,22 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
         reader.missedHandler(missed -> hasMissed.set(true));
         Integer partition = TopicPartitions.numberIn(range.name());
         boolean mayBeRenumbered = range.tombstones().applies();
-        long count = 0;
+        long stageEnd = stage.endOf(Partition.of(range.name()).index());
+        Place reached = range.start().compareTo(range.end()) > 0 ? range.start() : range.end();
         try (var entries = new EntryQueue(reader)) {
             Optional<Entry> next = entries.take();
             if (next.map(Entry::place).orElse(range.end()).compareTo(range.start()) > 0
                     && isRemoved(connection, range.name(), range.start())) {
                 hasMissed.set(true);
             }
-            for (; next.isPresent(); next = entries.take(), count++) {
-                EntryLine line = EntryLine.of(next.get().place(), next.get().stored(), partition);
+            for (; next.isPresent(); next = entries.take(), written++) {
+                if (!ExportStage.isBefore(next.get().stored(), stageEnd)) {
+                    reached = next.get().place();
+                    break;
+                }
+                EntryLine line =
+                        EntryLine.of(next.get().place(), next.get().stored(), partition)
+                                .withPartitions(stage.partitions());
                 hasTimes &= line.time() != null;
                 writeLine(
                         (mayBeRenumbered ? line.writeWithOffset() : line.write()).getBytes(), out);
@@ -379,6 +422,6 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
                             "some entries after %s are missing because %s no longer retains them"
                                     .formatted(range.start(), subject));
         }
-        return count;
+        return reached;
     }
 }

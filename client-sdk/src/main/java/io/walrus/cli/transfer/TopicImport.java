@@ -1,5 +1,6 @@
 package io.walrus.cli.transfer;
 
+import io.vertx.core.buffer.Buffer;
 import io.walrus.cli.connection.FrameLimit;
 import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
@@ -12,7 +13,10 @@ import io.walrus.cli.retention.KeyWarning;
 import io.walrus.cli.transfer.ImportProgress.Position;
 import io.walrus.cli.transfer.ImportProgress.Routing;
 import io.walrus.client.AppendId;
-import io.walrus.client.WalrusClient;
+import io.walrus.internal.PartitionGrowth;
+import io.walrus.protocol.Partition;
+import io.walrus.protocol.Partitioner;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.report.TopicState;
@@ -49,10 +53,15 @@ final class TopicImport {
         }
     }
 
-    private final WalrusClient client;
-    private final List<Target> targets;
+    /** How the entries get their partitions. */
+    record Placement(boolean repartitions, boolean keepsGrowth) {}
 
-    private final Routing routing;
+    private final ServerConnection connection;
+    private final Placement placement;
+    private List<Target> targets;
+    private PartitionGrowth growth;
+    private boolean hasWarnedOfGrowth;
+
     private final FrameLimit limit;
     private final String source;
     private final Path file;
@@ -83,16 +92,17 @@ final class TopicImport {
     TopicImport(
             ServerConnection connection,
             TopicPartitions partitions,
-            boolean repartitions,
+            Placement placement,
             String source,
             Path file,
             DelayWarning delays,
             Consumer<String> notes)
             throws IOException {
         String topic = partitions.name();
-        this.client = connection.client();
-        this.targets = partitions.states(connection).entrySet().stream().map(Target::new).toList();
-        this.routing = new Routing(targets.size(), repartitions);
+        this.connection = connection;
+        this.placement = placement;
+        this.targets = targetsOf(connection, partitions);
+        this.growth = partitions.growth();
         Target first = targets.get(0);
         this.limit = connection.frameLimit();
         this.source = source;
@@ -101,7 +111,7 @@ final class TopicImport {
         this.expectsKeys = partitions.state().isCompacted();
         this.notes = notes;
         if (file == null || !Files.exists(file)) {
-            progress = ImportProgress.start(topic, first.topicId(), routing, first.openSegment());
+            progress = ImportProgress.start(topic, first.topicId(), routing(), first.openSegment());
         } else {
             progress = ImportProgress.read(file);
             if (!progress.topic().equals(topic)
@@ -114,6 +124,14 @@ final class TopicImport {
             }
             sentBefore = progress.sent();
         }
+    }
+
+    private static List<Target> targetsOf(ServerConnection connection, TopicPartitions partitions) {
+        return partitions.states(connection).entrySet().stream().map(Target::new).toList();
+    }
+
+    private Routing routing() {
+        return new Routing(targets.size(), placement.repartitions());
     }
 
     void readAll(LineSource lines) throws IOException {
@@ -184,10 +202,15 @@ final class TopicImport {
                 if (isFullBefore(bytes)) {
                     store(before);
                 }
+                if (placement.keepsGrowth() && entry.partitions() > targets.size()) {
+                    store(before);
+                    growTo(entry.partitions());
+                }
                 int partition =
                         routingOfBatch()
                                 .partitionOf(
                                         entry, progress.entries() + batchEntries, progress.topic());
+                warnIfHidden(entry, partition, before + 1);
                 batch.computeIfAbsent(partition, first -> new ArrayList<>()).add(record);
                 batchEntries++;
                 batchBytes += Integer.BYTES + bytes;
@@ -201,6 +224,43 @@ final class TopicImport {
             }
         }
         count(line);
+    }
+
+    /** Each leader must know of the growth before it gets the entries that came after it. */
+    private void growTo(int count) {
+        String topic = progress.topic();
+        try {
+            connection.call(new RecordCommand.Partitions(topic, count));
+            for (int index = 0; index < targets.size(); index++) {
+                var settle = new RecordCommand.Settle(new Partition(topic, index).name(), count);
+                connection.retry(() -> connection.client().send(settle));
+            }
+            TopicPartitions grown = TopicPartitions.of(connection, topic);
+            targets = targetsOf(connection, grown);
+            growth = grown.growth();
+        } catch (CliFailure failure) {
+            throw failure.followedBy(account());
+        }
+    }
+
+    private void warnIfHidden(EntryLine entry, int partition, long line) {
+        Buffer key = entry.record().key();
+        if (hasWarnedOfGrowth || key == null || entry.partitions() == 0) {
+            return;
+        }
+        if (Partitioner.ofKey(key, entry.partitions()) == partition
+                && growth.staysOf(key).stream().noneMatch(stay -> stay.partition() == partition)) {
+            hasWarnedOfGrowth = true;
+            notes.accept(
+                    ("warning: %s, line %d: the entry was appended when its topic had %d partitions, but %s has %d, so reads by key will not find it. "
+                                    + "To keep every key's history whole, import with --repartition, or with --keep-growth into a new topic that has one partition")
+                            .formatted(
+                                    source,
+                                    line,
+                                    entry.partitions(),
+                                    progress.topic(),
+                                    targets.size()));
+        }
     }
 
     /** Reports a field that is not imported, on the first line that has it. */
@@ -217,7 +277,7 @@ final class TopicImport {
 
     /** A batch that is sent again is split as before, even if the topic has gained partitions. */
     private Routing routingOfBatch() {
-        return sentBefore > 0 ? progress.routing() : routing;
+        return sentBefore > 0 ? progress.routing() : routing();
     }
 
     private boolean isFullBefore(int entryBytes) {
@@ -256,7 +316,9 @@ final class TopicImport {
                                 id.next(
                                         records.size(),
                                         ServerConnection.await(
-                                                client.appendOnce(target.name(), id, records)));
+                                                connection
+                                                        .client()
+                                                        .appendOnce(target.name(), id, records)));
                         positions.put(partition, new Position(next.sequence(), next.segment()));
                     });
         } catch (CliFailure failure) {

@@ -79,11 +79,24 @@ public final class TopicImportCommand extends ServerCommand implements Runnable 
                             + " Use this if the topic has a different number of partitions.")
     private boolean repartitions;
 
+    @Option(
+            names = "--keep-growth",
+            description =
+                    "Add partitions at the points where the exported topic gained them, so that reads by key"
+                            + " find whole histories. Use this with a new topic that has one partition.")
+    private boolean keepsGrowth;
+
     @Mixin private CompressOption compress;
 
     @Override
     public void run() {
         String name = WalrusCommand.topicOrPartition(commandLine(), topic);
+        boolean isPartition = TopicPartitions.numberIn(name) != null;
+        if (keepsGrowth && isPartition) {
+            throw CliFailure.misused(
+                    "--keep-growth needs a whole topic, but %s is a partition; omit the number"
+                            .formatted(name));
+        }
         boolean isStandardInput = file.equals(STANDARD_INPUT);
         if (!isStandardInput) {
             file = root().file(commandLine(), file).toString();
@@ -101,7 +114,7 @@ public final class TopicImportCommand extends ServerCommand implements Runnable 
                     new TopicImport(
                             connection,
                             partitions,
-                            repartitions || TopicPartitions.numberIn(name) != null,
+                            new TopicImport.Placement(repartitions || isPartition, keepsGrowth),
                             source,
                             kept,
                             new DelayWarning(name, partitions.state(), root()::note),

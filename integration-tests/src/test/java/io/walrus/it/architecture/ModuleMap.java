@@ -64,7 +64,7 @@ final class ModuleMap {
             cli.load                : client protocol report
             cli.output              : cli client internal internal.wire protocol report
             cli.input               : cli.output protocol report
-            cli.connection          : cli cli.input cli.output client internal internal.store protocol report
+            cli.connection          : cli cli.input cli.output client internal internal.report internal.store protocol report
             cli.command             : cli cli.connection cli.input cli.output client internal protocol report
             cli.backup              : cli cli.access cli.command cli.connection cli.input cli.output client internal internal.backup internal.store internal.wire protocol report
             cli.access              : cli cli.command cli.connection cli.output internal protocol report
@@ -74,8 +74,8 @@ final class ModuleMap {
             cli.retention           : cli cli.command cli.connection cli.input cli.output client protocol report
             cli.bench               : cli cli.command cli.connection cli.input cli.load cli.output client internal protocol report
             cli.cluster             : cli cli.command cli.connection cli.input cli.output cli.retention cli.transfer client internal.wire protocol report
-            cli.entry               : cli cli.command cli.connection cli.input cli.output cli.retention client internal protocol report
-            cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client internal.store protocol report
+            cli.entry               : cli cli.command cli.connection cli.input cli.output cli.retention client internal internal.report protocol report
+            cli.transfer            : cli cli.command cli.connection cli.input cli.output cli.retention client internal internal.report internal.store protocol report
             cli.fastpath            : cli.connection cli.entry cli.output cli.retention client internal.wire protocol report
             cli.repl                : cli cli.command cli.connection cli.entry cli.input cli.output cli.retention client protocol report
             cli.ClassArchiveTraining : cli.connection cli.fastpath client report

@@ -239,14 +239,32 @@ class CommandLineRecordsTest {
                 .containsExactly("segment", "offset", "time", "text");
     }
 
+    /** Exports that users keep depend on this golden file, so it must never change. */
+    @Test
+    void goldenFileOfAGrownTopicIsImportedWithItsGrowth() throws IOException {
+        String golden = golden("export-of-grown-topic.jsonl");
+        run("topic create grown").succeeded();
+
+        run("topic import grown - --keep-growth", golden).succeeded();
+
+        assertThat(await(WALRUS.client().readKey("grown", Buffer.buffer("order-2"), 0)).entries())
+                .map(entry -> entry.partition() + " " + entry.payload())
+                .containsExactly("0 placed", "1 paid");
+        String time = "\"time\":\"[^\"]*\"";
+        assertThat(run("topic export grown -").succeeded().out().replaceAll(time, ""))
+                .isEqualTo(golden.replaceAll(time, ""));
+    }
+
+    private String golden(String name) throws IOException {
+        try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream(name))) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
     /** The golden file of format 2 must never change: exports that users keep depend on it. */
     @Test
     void goldenFileOfFormatTwoIsImportedAndExportedAgain() throws IOException {
-        String golden;
-        try (InputStream in =
-                Objects.requireNonNull(getClass().getResourceAsStream("export-format-2.jsonl"))) {
-            golden = new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
+        String golden = golden("export-format-2.jsonl");
         await(WALRUS.client().setPartitions("golden", 2));
 
         run("topic import golden -", golden).succeeded();

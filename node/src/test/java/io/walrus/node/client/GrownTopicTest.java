@@ -10,6 +10,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.BlockingTopic;
 import io.walrus.client.Codec;
+import io.walrus.client.KeyDecision;
 import io.walrus.client.KeyHistory;
 import io.walrus.client.OffsetConflictException;
 import io.walrus.client.RecordPlace;
@@ -265,6 +266,99 @@ final class GrownTopicTest {
                 .containsExactly("placed", "shipped");
         assertThat(cli("tail %s --record-key %s --from beginning".formatted(name, MOVING)).out())
                 .containsSubsequence("placed", "shipped");
+    }
+
+    @Test
+    void snapshotContinuesWithTheRecordsThatReachTheFormerPartitionLate() {
+        BlockingTopic<String, String> orders = placeAndGrow();
+        appendToFormerPartition("late 1");
+        orders.append(MOVING, "shipped");
+        long whole = orders.readKey(MOVING).nextOffset();
+        long paged = orders.readKeyPage(MOVING, 0).nextOffset();
+        long appended = orders.appendIfUnchanged(MOVING, whole, "paid");
+        appendToFormerPartition("late 2");
+
+        assertThat(valuesOf(orders.readKey(MOVING, appended))).containsExactly("late 2");
+        for (long snapshot : List.of(whole, paged)) {
+            KeyHistory<TypedEntry<String, String>> rest =
+                    topicOf(connect()).readKey(MOVING, snapshot);
+            assertThat(valuesOf(rest)).containsExactly("late 2", "paid");
+            assertThat(topicOf(connect()).readKey(MOVING, rest.nextOffset()).entries()).isEmpty();
+        }
+    }
+
+    /** Version 0.6.0 returns the same number whether or not it has read such a record. */
+    @Test
+    void snapshotThatHasNotCountedTheLateRecordsIsRefused() {
+        BlockingTopic<String, String> orders = placeAndGrow();
+        long snapshot = orders.readKey(MOVING).nextOffset();
+        appendToFormerPartition("late");
+
+        assertThatThrownBy(() -> orders.readKey(MOVING, snapshot))
+                .hasMessageContaining("discard the snapshot");
+        assertThat(orders.readKey(MOVING, orders.readKey(MOVING).nextOffset()).entries()).isEmpty();
+    }
+
+    @Test
+    void pagesCountTheLateRecordsOfALongHistory() {
+        BlockingTopic<String, String> orders = placeAndGrow();
+        formerPartition().appendAll(Collections.nCopies(30_000, orders.record(MOVING, "late")));
+        orders.append(MOVING, "shipped");
+
+        KeyDecision<Integer> snapshot = count(0, 0);
+        assertThat(snapshot.state()).isEqualTo(30_002);
+        assertThat(count(snapshot.state(), snapshot.nextOffset()).state()).isEqualTo(30_002);
+        appendToFormerPartition("later still");
+        assertThatThrownBy(() -> count(snapshot.state(), snapshot.nextOffset()))
+                .hasMessageContaining("discard the snapshot");
+    }
+
+    @Test
+    void tailAndImportKeepTheOrderOfKeysThatReturn(@TempDir Path dir) {
+        var expected = new ArrayList<String>();
+        for (int count : List.of(1, 2, 3, 4)) {
+            growTo(count);
+            expected.add("at-" + count);
+            BlockingTopic<String, String> writer = topicOf(embedded());
+            writer.appendAll(KEYS.stream().map(key -> writer.record(key, "at-" + count)).toList());
+        }
+        Path file = dir.resolve("orders.jsonl");
+        cli("topic export %s %s".formatted(name, file)).succeeded();
+
+        assertThat(importInto("-plain", 4, file, "").err()).contains("--keep-growth");
+        assertThat(importInto("-grown", 1, file, " --keep-growth").err()).doesNotContain("warning");
+        assertThat(importInto("-moved", 5, file, " --repartition").err()).doesNotContain("warning");
+        for (String key : KEYS) {
+            for (String suffix : List.of("-grown", "-moved")) {
+                BlockingTopic<String, String> copy =
+                        embedded().blocking().topic(name + suffix, Codec.string(), Codec.string());
+                assertThat(valuesOf(copy.readKey(key))).isEqualTo(expected);
+            }
+            assertThat(cli("tail %s --record-key %s --from beginning".formatted(name, key)).out())
+                    .containsSubsequence(expected)
+                    .hasLineCount(expected.size());
+        }
+    }
+
+    private CliResult importInto(String suffix, int partitions, Path file, String options) {
+        cli("topic create %s --partitions %s".formatted(name + suffix, partitions)).succeeded();
+        CliResult result = cli("topic import %s %s%s".formatted(name + suffix, file, options));
+        result.succeeded();
+        return result;
+    }
+
+    private KeyDecision<Integer> count(int state, long offset) {
+        return topicOf(connect())
+                .decide(MOVING, state, offset, (seen, event) -> seen + 1, seen -> List.of());
+    }
+
+    private void appendToFormerPartition(String event) {
+        formerPartition().append(MOVING, event);
+    }
+
+    private BlockingTopic<String, String> formerPartition() {
+        String former = name + "@" + Partitioner.ofKey(Buffer.buffer(MOVING), 2);
+        return embedded().blocking().topic(former, Codec.string(), Codec.string());
     }
 
     private BlockingTopic<String, String> placeAndGrow() {
