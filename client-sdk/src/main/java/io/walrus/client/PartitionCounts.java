@@ -41,9 +41,10 @@ final class PartitionCounts {
         }
     }
 
-    /** Returns the reply to STATE. */
     interface StateRequest {
         /**
+         * Returns the reply to STATE.
+         *
          * @param calledNanos when the append was called whose timeout the request shares, if any
          */
         Future<JsonObject> send(String topic, OptionalLong calledNanos);
