@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 public final class PackedSegments {
 
     /** Smaller blocks would cost more than a tenth of disk space. */
-    private static final int SMALL_BLOCK_BYTES = 16 << 10;
+    private static final int SMALL_BLOCK_BYTES = 20 << 10;
 
     /** A cursor of this name on the original records that it does not compress. */
     private static final String INCOMPRESSIBLE = "incompressible";
