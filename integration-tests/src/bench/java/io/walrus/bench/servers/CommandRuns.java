@@ -1,5 +1,6 @@
 package io.walrus.bench.servers;
 
+import java.util.Set;
 import io.nats.client.PurgeOptions;
 import io.nats.client.Connection;
 import io.nats.client.JetStream;
@@ -180,7 +181,9 @@ final class CommandRuns {
     /** Each key is a subject of the stream. Reads use the direct API, which is the faster one. */
     static final class OfNats implements Client {
 
-        private static final int WRONG_LAST_SEQUENCE = 10_071;
+        /** A cluster sends the second code while another append to the subject is in flight. */
+        private static final Set<Integer> WRONG_LAST_SEQUENCE = Set.of(10_071, 10_164);
+
         private static final Duration PATIENCE = Duration.ofMinutes(1);
 
         private final Connection connection;
@@ -259,7 +262,7 @@ final class CommandRuns {
             try {
                 return publisher.publish(stream + "." + key, EVENT, condition).getSeqno();
             } catch (JetStreamApiException refused) {
-                if (refused.getApiErrorCode() != WRONG_LAST_SEQUENCE) {
+                if (!WRONG_LAST_SEQUENCE.contains(refused.getApiErrorCode())) {
                     throw refused;
                 }
                 return CONFLICT;
