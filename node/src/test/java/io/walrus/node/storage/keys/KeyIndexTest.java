@@ -75,13 +75,27 @@ final class KeyIndexTest {
                 });
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"key-run-1.hex", "key-run-2.hex"})
-    void runOfFormat1OrWithCopiesIsDeleted(String golden) throws IOException {
-        try (Wal wal = Wal.open(WalOptions.in(dir))) {
-            linesOf(golden).forEach(hex -> wal.append(STREAM, HexFormat.of().parseHex(hex)));
-            wal.seal(STREAM);
-        }
+    @Test
+    void runWithCopiesIsUsedAndWrittenAgainWithoutThem() throws IOException {
+        storeRun("key-run-2.hex");
+        List<String> plain = linesOf("key-run-2-without-copies.hex");
+        withIndex(
+                (wal, index) -> {
+                    assertWhole(find(index, 3), 3);
+                    scheduler.advance(TICK_MILLIS);
+
+                    assertThat(wal.topics()).hasSize(1).doesNotContain(STREAM);
+                    assertThat(wal.readAt(wal.topics().iterator().next(), 0, 1 << 20))
+                            .map(Entry::bytes)
+                            .map(HexFormat.of()::formatHex)
+                            .isEqualTo(plain);
+                    IntStream.range(0, 10).forEach(key -> assertWhole(find(index, key), key));
+                });
+    }
+
+    @Test
+    void runOfFormat1IsDeleted() throws IOException {
+        storeRun("key-run-1.hex");
         withIndex(
                 (wal, index) -> {
                     assertThat(find(index, 3).indexedEnd()).isZero();
@@ -225,6 +239,13 @@ final class KeyIndexTest {
                                                     "storing a part of a key index has failed"));
                     assertWhole(find(index, 3), 3);
                 });
+    }
+
+    private void storeRun(String golden) throws IOException {
+        try (Wal wal = Wal.open(WalOptions.in(dir))) {
+            linesOf(golden).forEach(hex -> wal.append(STREAM, HexFormat.of().parseHex(hex)));
+            wal.seal(STREAM);
+        }
     }
 
     private static void runAll(Queue<Runnable> queued) {
