@@ -102,6 +102,7 @@ final class Cluster {
         tiering.ifPresent(checks -> checks.attachCopy(copy, state));
         copy.hasCloudDisks = hasCloudDisks;
         copy.consensus.continueFrom(consensus, state);
+        copy.levels.continueFrom(levels);
         machines.forEach(machine -> copy.machines.add(machine.copyFor(copy)));
         return copy;
     }

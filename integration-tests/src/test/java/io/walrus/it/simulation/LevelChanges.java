@@ -44,6 +44,11 @@ final class LevelChanges {
         asked.add(level);
     }
 
+    /** A copy of the disks can hold an upgrade that the original had yet to commit. */
+    void continueFrom(LevelChanges original) {
+        asked.addAll(original.asked);
+    }
+
     /** Upgrades the cluster, and waits until every running node knows. */
     void upgrade(int level) {
         keepAsking(level);
