@@ -21,6 +21,7 @@ final class NatsAggregates {
     private static final Duration PATIENCE = Duration.ofMinutes(5);
 
     private final CommandRuns.OfNats client;
+    private volatile int trimmedEvents;
 
     private NatsAggregates(CommandRuns.OfNats client) {
         this.client = client;
@@ -63,16 +64,17 @@ final class NatsAggregates {
         return new CommandRuns.OfNats(servers.atLeader(stream(servers).getClusterInfo()), STREAM);
     }
 
-    /** The first event may have been trimmed. */
+    /** After the trim, the key may lack its first event. */
     void decide(String key) throws Exception {
         List<Long> versions;
         do {
             versions = client.readAll(key);
-            Aggregates.checked(versions.size() + 1);
+            Aggregates.checked(versions.size() + trimmedEvents);
         } while (client.append(key, versions.get(versions.size() - 1)) == CommandRuns.CONFLICT);
     }
 
     void trimFirst() throws Exception {
+        trimmedEvents = 1;
         client.purgeBefore(2);
     }
 
