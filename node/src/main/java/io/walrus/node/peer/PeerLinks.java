@@ -127,7 +127,7 @@ public final class PeerLinks {
         forwardedQuestions.increment();
         return orError(
                 send(pool.forRequests(node, command.topic(), lane), command)
-                        .onSuccess(this::countForwarded));
+                        .onSuccess(this::countReply));
     }
 
     /**
@@ -145,7 +145,7 @@ public final class PeerLinks {
         forwardedQuestions.increment();
         Future<Reply> answer =
                 send(pool.forRequests(node, command.topic(), Lane.of(command)), command)
-                        .onSuccess(this::countForwarded)
+                        .onSuccess(this::countReply)
                         .onSuccess(reply -> breaker.answered())
                         .onComplete(ended -> breaker.ended());
         if (isTrial) {
@@ -325,21 +325,22 @@ public final class PeerLinks {
             boolean isAtomic,
             Wording wording,
             Consumer<ForwardedAppend> whenDone) {
-        forwardedEntries.add(payloads.size());
+        countAppend(payloads.size(), payloads.stream().mapToLong(ByteBuffer::remaining).sum());
         var entries = new ArrayList<Buffer>(payloads.size());
         payloads.forEach(payload -> entries.add(buffer(payload)));
         pool.inOrder(node, topic, lane, client -> send(client, entries, isAtomic, wording))
                 .onSuccess(whenDone::accept);
     }
 
-    /** Like {@link #forward}, for an encoded batch with this many entries. */
+    /** Like {@link #forward}, for an encoded batch with this many entries and bytes of payloads. */
     public void forwardBatch(
             NodeMetadata node,
             Lane lane,
             Command.OnTopic append,
             int count,
+            long bytes,
             Consumer<ForwardedAppend> whenDone) {
-        forwardedEntries.add(count);
+        countAppend(count, bytes);
         pool.inOrder(node, append.topic(), lane, client -> sendAtomic(client, append, count))
                 .onSuccess(whenDone::accept);
     }
@@ -442,15 +443,16 @@ public final class PeerLinks {
         return forwardedEntries.sum();
     }
 
-    /** Counts the bytes of an append or a reply that only passes through this node. */
-    public void countForwarded(long bytes) {
+    private void countAppend(int entries, long bytes) {
+        forwardedEntries.add(entries);
         forwardedBytes.add(bytes);
     }
 
-    private void countForwarded(Reply reply) {
-        countForwarded(EncodedEntries.bytesOf(ReplyEntries.of(reply)));
+    private void countReply(Reply reply) {
+        forwardedBytes.add(EncodedEntries.bytesOf(ReplyEntries.of(reply)));
     }
 
+    /** The bytes of the appends and replies that have only passed through this node. */
     public long forwardedBytes() {
         return forwardedBytes.sum();
     }

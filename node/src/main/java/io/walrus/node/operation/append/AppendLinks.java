@@ -38,10 +38,9 @@ final class AppendLinks {
             Consumer<ForwardedAppend> whenDone) {
         boolean isEnlisting = request.transaction() instanceof InTransaction.Sent;
         Lane lane = isEnlisting ? Lane.ENLISTING : Lane.PARTITION;
-        peers.countForwarded(request.bytes());
         if (request.payloads() instanceof BatchPayloads whole && !request.isConditional()) {
             var batch = pinned(segment, request, appendOf(segment, request, whole.encoded()));
-            peers.forwardBatch(node, lane, batch, request.count(), whenDone);
+            peers.forwardBatch(node, lane, batch, request.count(), request.bytes(), whenDone);
             return;
         }
         peers.forward(
