@@ -1,6 +1,7 @@
 package io.walrus.metadata.codec;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
@@ -43,6 +44,7 @@ import io.walrus.metadata.Tiering;
 import io.walrus.metadata.TopicMetadata;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.reflect.RecordComponent;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.DigestOutputStream;
@@ -52,6 +54,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 
 /**
@@ -365,20 +368,31 @@ public final class MetadataCodec {
                                     return new DefaultingReader(
                                             fields, "identity", LongNode.valueOf(0));
                                 }
-                                // The catalogs in an object store have this field too.
-                                if (type.findProperties().stream()
-                                        .anyMatch(field -> field.getName().equals("growthEnds"))) {
-                                    return new DefaultingReader(
-                                            fields,
-                                            "growthEnds",
-                                            JsonNodeFactory.instance.objectNode());
-                                }
                                 return type.getBeanClass() == NodeMetadata.class
                                         ? new DefaultingReader(
                                                 fields, "raftName", TextNode.valueOf(""))
-                                        : fields;
+                                        : withOmittedMaps(type.getBeanClass(), fields);
                             }
                         });
+    }
+
+    /** A record that declares that a map is left out while it is empty can be read without it. */
+    private static JsonDeserializer<?> withOmittedMaps(Class<?> type, JsonDeserializer<?> fields) {
+        if (!type.isRecord()) {
+            return fields;
+        }
+        JsonDeserializer<?> reader = fields;
+        for (RecordComponent field : type.getRecordComponents()) {
+            JsonInclude rule = field.getAccessor().getAnnotation(JsonInclude.class);
+            if (rule != null
+                    && rule.value() == JsonInclude.Include.NON_EMPTY
+                    && Map.class.isAssignableFrom(field.getType())) {
+                reader =
+                        new DefaultingReader(
+                                reader, field.getName(), JsonNodeFactory.instance.objectNode());
+            }
+        }
+        return reader;
     }
 
     /**
