@@ -107,8 +107,7 @@ public final class KeyIndex implements MaintainedPart {
     public CompletionStage<Candidates> find(
             TopicMetadata view, long keyHash, long from, LongUnaryOperator wantedEnd) {
         PartitionRuns partition = partitions.get(StoredTopic.of(view));
-        // The other replicas can serve a scan while this disk hangs.
-        if (partition == null || host.fault().get().equals(Optional.of(WriteFault.DISK_HANGS))) {
+        if (partition == null || isDiskHanging()) {
             return CompletableFuture.completedStage(Candidates.withoutIndex(from, Long.MAX_VALUE));
         }
         follow(partition, view);
@@ -249,7 +248,7 @@ public final class KeyIndex implements MaintainedPart {
     public CompletionStage<Optional<RunPart>> readRun(
             TopicMetadata view, long offset, long number, long firstEntry) {
         PartitionRuns partition = partitions.get(StoredTopic.of(view));
-        if (partition == null || host.fault().get().equals(Optional.of(WriteFault.DISK_HANGS))) {
+        if (partition == null || isDiskHanging()) {
             return CompletableFuture.completedStage(Optional.empty());
         }
         follow(partition, view);
@@ -338,6 +337,11 @@ public final class KeyIndex implements MaintainedPart {
     @Override
     public void stop() {
         writer.jobs().forEach(JobRunner::stop);
+    }
+
+    /** A request does not wait for such a disk, because the other replicas can serve it. */
+    private boolean isDiskHanging() {
+        return host.fault().get().equals(Optional.of(WriteFault.DISK_HANGS));
     }
 
     private void follow(@Nullable PartitionRuns partition, TopicMetadata view) {

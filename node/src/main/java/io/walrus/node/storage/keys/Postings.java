@@ -70,7 +70,7 @@ final class Postings implements DescriptionCache.Item {
 
     /** Adds the postings of a base that is this much later. */
     Postings mergedWith(Postings later, long distance) {
-        var merged = new Builder();
+        var merged = new Builder(count + later.count);
         int taken = 0;
         for (int at = 0; at < later.count; at++) {
             long next = later.get(at) + distance;
@@ -92,8 +92,16 @@ final class Postings implements DescriptionCache.Item {
 
     /** Collects postings. Not thread-safe. */
     static final class Builder {
-        private long[] postings = new long[0];
+        private long[] postings;
         private int count;
+
+        Builder() {
+            this(0);
+        }
+
+        private Builder(int capacity) {
+            this.postings = new long[capacity];
+        }
 
         void add(long posting) {
             if (count == postings.length) {
