@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  * <p>An append is routed by the number of partitions under which its offset was read, and the
  * leader refuses it if the topic has grown since. This class remembers that number for its latest
  * offsets, unless they {@linkplain KeyOffset contain} it. Any other offset is accepted only if it
- * cannot belong to a former partition, and the key has no record there. Thread-safe.
+ * cannot belong to a former partition, and the key has no record there.
+ *
+ * <p>The leader cannot see a key's {@link LateRecords}, so the client looks for new ones before it
+ * appends. It misses those that arrive between the two requests. Thread-safe.
  */
 final class KeyConditions {
     private static final int OFFSETS_MAX = 10_000;
@@ -133,7 +136,7 @@ final class KeyConditions {
                 .compose(
                         layout -> {
                             KeyOffset recalled =
-                                    recall(query.topic(), query.key(), query.position().encode());
+                                    recall(query.topic(), query.key(), query.position());
                             Future<KeyLoad.Result> loaded =
                                     new KeyLoad(layout, reads, query.key()).run(query, recalled);
                             return isCurrent(layout, loaded)
@@ -190,7 +193,7 @@ final class KeyConditions {
                                     + " conditional appends are already waiting for their partitions; wait for some to complete before sending more",
                             null));
         }
-        KeyOffset since = recall(topic, key, sinceOffset);
+        KeyOffset since = recall(topic, key, KeyOffset.decode(sinceOffset));
         Future<Integer> routed =
                 layouts.recent(topic, Math.max(known.count(), since.partitions()), key, checks)
                         .compose(layout -> countFor(layout, key, since));
@@ -221,11 +224,12 @@ final class KeyConditions {
     /** A writer that may not read the topic gets the check of the current partition alone. */
     private Future<Integer> countFor(TopicLayout layout, Buffer key, KeyOffset since) {
         int count = layout.growth.count();
-        if (since.partitions() > 0) {
+        boolean hasGrown = layout.growth.counts().size() > 1;
+        if (since.partitions() > 0 && (since.partitions() != count || !hasGrown)) {
             return Future.succeededFuture(Math.min(count, since.partitions()));
         }
         var load = new KeyLoad(layout, checks, key);
-        return load.coversFormerPartitions(since.offset())
+        return load.coversFormerPartitions(since)
                 .recover(KeyConditions::coversAfter)
                 .compose(
                         isValid ->
@@ -245,7 +249,7 @@ final class KeyConditions {
 
     private Future<Integer> refuse(String partition, long offset) {
         String why =
-                "the key may have records from before partitions were added, which offset %s does not cover; nothing was stored, so read the key again, or name %s to check only that partition"
+                "the key may have records in the partition that it had before partitions were added, which offset %s does not cover; nothing was stored, so read the key again, or name %s to check only that partition"
                         .formatted(offset, partition);
         return checks.endOf(partition)
                 .compose(end -> Future.failedFuture(OffsetConflictException.of(why, offset, end)));
@@ -275,14 +279,13 @@ final class KeyConditions {
         }
     }
 
-    private KeyOffset recall(String topic, Buffer key, long number) {
-        KeyOffset decoded = KeyOffset.decode(number);
-        if (decoded.partitions() > 0) {
-            return decoded;
+    private KeyOffset recall(String topic, Buffer key, KeyOffset position) {
+        if (position.partitions() > 0) {
+            return position;
         }
-        var returned = new Returned(topic, key, number);
+        var returned = new Returned(topic, key, position.offset());
         synchronized (positions) {
-            return positions.getOrDefault(returned, decoded);
+            return positions.getOrDefault(returned, position);
         }
     }
 

@@ -3,12 +3,9 @@ package io.walrus.client;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.PartitionGrowth.Stay;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -50,31 +47,20 @@ final class KeyLoad {
         }
     }
 
-    private final TopicLayout layout;
-    private final KeyRequests requests;
-    private final Buffer key;
+    final TopicLayout layout;
+    final KeyRequests requests;
+    final Buffer key;
+    final Stay current;
+    final boolean mergesByTime;
     private final List<Stay> stays;
-    private final Stay current;
-    private final boolean mergesByTime;
 
     KeyLoad(TopicLayout layout, KeyRequests requests, Buffer key) {
         this.layout = layout;
         this.requests = requests;
         this.key = key;
-        this.stays = layout.growth.staysOf(key);
+        this.stays = layout.staysOf(key);
         this.current = stays.get(stays.size() - 1);
-        this.mergesByTime =
-                stays.stream()
-                        .anyMatch(
-                                stay -> returnsAfter(stay) && layout.recordedEndOf(stay).isEmpty());
-    }
-
-    private boolean returnsAfter(Stay stay) {
-        return stays.stream()
-                .anyMatch(
-                        later ->
-                                later.partition() == stay.partition()
-                                        && later.count() > stay.count());
+        this.mergesByTime = stays.stream().anyMatch(Stay::runsIntoLaterStay);
     }
 
     /**
@@ -88,7 +74,8 @@ final class KeyLoad {
         if (from.equals(KeyOffset.START)) {
             return whole(query);
         }
-        var walk = new Walk(query.acceptsGaps(), query.pageBytes(), from.partitions() == 0);
+        var walk =
+                new KeyWalk(this, query.acceptsGaps(), query.pageBytes(), from.partitions() == 0);
         if (recalled.partitions() == 0) {
             return checkPlain(from.offset())
                     .compose(
@@ -102,8 +89,7 @@ final class KeyLoad {
         if (left.isEmpty() || (left.size() > 1 && !mayFollowKey(from, left))) {
             return Future.failedFuture(foreignOffset(from));
         }
-        var reads = new KeyRead(requests, key, KeyRead.NO_END);
-        return LateRecords.find(reads, lateRangesBefore(left.get(0), from.offset()), recalled)
+        return findLate(left.get(0), recalled)
                 .compose(
                         late ->
                                 late.isPresent()
@@ -114,7 +100,7 @@ final class KeyLoad {
     /** Records that are merged by time form a single page, so an incomplete one must be empty. */
     private Future<Result> whole(KeyQuery query) {
         long pageBytes = mergesByTime ? KeyRead.NO_END : query.pageBytes();
-        return new Walk(query.acceptsGaps(), pageBytes, true)
+        return new KeyWalk(this, query.acceptsGaps(), pageBytes, true)
                 .from(route(), 0)
                 .map(
                         read ->
@@ -138,6 +124,11 @@ final class KeyLoad {
         return from.isCounted() && !mergesByTime && (from.lateRecords() == 0 || !returns);
     }
 
+    private Future<Optional<LateRecords.Found>> findLate(Stay stay, KeyOffset position) {
+        return layout.lateRecords.find(
+                requests, key, lateRangesBefore(stay, position.offset()), position);
+    }
+
     private List<KeyRead.Range> lateRangesBefore(Stay position, long offset) {
         return stays.stream()
                 .filter(stay -> stay.count() <= position.count() && lateStartOf(stay).isPresent())
@@ -153,20 +144,23 @@ final class KeyLoad {
                 .toList();
     }
 
-    private OptionalLong lateStartOf(Stay stay) {
-        return mergesByTime || returnsAfter(stay)
-                ? OptionalLong.empty()
-                : layout.recordedEndOf(stay);
+    OptionalLong lateStartOf(Stay stay) {
+        return mergesByTime || stay.returns() ? OptionalLong.empty() : stay.recordedEnd();
     }
 
     /**
-     * Completes with whether an offset without a number of partitions certainly covers the key's
-     * former partitions.
+     * Completes with whether a position certainly covers the key's former partitions. If it has a
+     * number of partitions, that must be the current one, and a key that never moved needs no
+     * request.
      */
-    Future<Boolean> coversFormerPartitions(long offset) {
-        return isAmbiguous(offset)
+    Future<Boolean> coversFormerPartitions(KeyOffset position) {
+        if (position.partitions() > 0) {
+            return findLate(current, position)
+                    .map(late -> late.isPresent() && late.get().unseen().isEmpty());
+        }
+        return isAmbiguous(position.offset())
                 ? Future.succeededFuture(false)
-                : checkPlain(offset)
+                : checkPlain(position.offset())
                         .map(former -> former.entries().isEmpty() && former.stop() == Stop.END);
     }
 
@@ -175,9 +169,9 @@ final class KeyLoad {
     }
 
     /** Whether a client could have got this offset in a former partition. */
-    private boolean isAmbiguous(long offset) {
+    boolean isAmbiguous(long offset) {
         return offset > 0
-                && stays.stream().anyMatch(stay -> offset <= layout.recordedEndOf(stay).orElse(0));
+                && stays.stream().anyMatch(stay -> offset <= stay.recordedEnd().orElse(0));
     }
 
     /**
@@ -188,9 +182,8 @@ final class KeyLoad {
         List<Stay> route = route();
         List<Stay> former = route.subList(0, route.size() - 1);
         boolean acceptsGaps =
-                offset > 0
-                        || former.stream().anyMatch(stay -> layout.recordedEndOf(stay).isEmpty());
-        return new Walk(acceptsGaps, 1, true).from(former, 0);
+                offset > 0 || former.stream().anyMatch(stay -> stay.recordedEnd().isEmpty());
+        return new KeyWalk(this, acceptsGaps, 1, true).from(former, 0);
     }
 
     /** Returns the stays that a whole load reads. */
@@ -204,157 +197,9 @@ final class KeyLoad {
                 .map(Stay::partition)
                 .distinct()
                 .filter(index -> index != current.partition())
-                .forEach(index -> route.add(new Stay(index, firstCount, 0)));
+                .forEach(index -> route.add(Stay.throughout(index, firstCount)));
         route.add(current);
         return route;
-    }
-
-    /** Reads stays one after the other. */
-    private final class Walk {
-        private final boolean acceptsGaps;
-        private final KeyRead reads;
-        private final List<List<Entry>> parts = new ArrayList<>();
-        private final List<Future<Void>> agedFences = new ArrayList<>();
-        private boolean isPlain;
-        private int lateRecords;
-        private Stop stop = Stop.END;
-        private KeyOffset next = KeyOffset.START;
-
-        Walk(boolean acceptsGaps, long pageBytes, boolean mayBePlain) {
-            this.acceptsGaps = acceptsGaps;
-            this.reads = new KeyRead(requests, key, pageBytes);
-            this.isPlain = mayBePlain;
-        }
-
-        Walk after(LateRecords late) {
-            lateRecords = late.count();
-            parts.add(late.unseen());
-            isPlain &= late.unseen().isEmpty();
-            return this;
-        }
-
-        Future<Result> from(List<Stay> route, long offset) {
-            Future<?> read = Future.succeededFuture();
-            for (Stay stay : route) {
-                long from = stay.equals(route.get(0)) ? offset : startOf(stay);
-                read =
-                        read.compose(
-                                done -> continues() ? read(stay, from) : Future.succeededFuture());
-            }
-            return read.compose(done -> join());
-        }
-
-        /** Records that are merged by time have no point at which to cut them. */
-        private boolean continues() {
-            return stop == Stop.END || (mergesByTime && stop == Stop.FORMER_TRANSACTION);
-        }
-
-        private long startOf(Stay stay) {
-            return stays.stream()
-                    .filter(
-                            earlier ->
-                                    !mergesByTime
-                                            && earlier.partition() == stay.partition()
-                                            && earlier.count() < stay.count())
-                    .mapToLong(earlier -> layout.recordedEndOf(earlier).orElseThrow())
-                    .max()
-                    .orElse(0);
-        }
-
-        private Future<Void> read(Stay stay, long from) {
-            if (stay.equals(current)) {
-                return reads.read(rangeOf(stay, from))
-                        .map(part -> add(stay, part, false))
-                        .mapEmpty();
-            }
-            return layout.fenceOf(stay, requests)
-                    .compose(
-                            fence ->
-                                    reads.read(rangeOf(stay, from))
-                                            .compose(part -> addFormer(stay, fence, part)));
-        }
-
-        private KeyRead.Range rangeOf(Stay stay, long from) {
-            long recorded = layout.recordedEndOf(stay).orElse(KeyRead.NO_END);
-            return new KeyRead.Range(
-                    layout.nameOf(stay.partition()),
-                    from,
-                    returnsAfter(stay) ? recorded : KeyRead.NO_END,
-                    acceptsGaps ? 0 : recorded,
-                    layout.isChecked ? layout.idOf(stay.partition()) : 0,
-                    layout.isChecked && stay.equals(current) ? stay.count() : 0);
-        }
-
-        /** A loss can leave a partition shorter than its recorded end. */
-        private Future<Void> addFormer(Stay stay, TopicLayout.Fence fence, KeyRead.Part part) {
-            if (!part.entries().isEmpty()) {
-                isPlain = false;
-                agedFences.add(fence.aged());
-            }
-            long lateStart = lateStartOf(stay).orElse(KeyRead.NO_END);
-            lateRecords +=
-                    (int)
-                            part.entries().stream()
-                                    .filter(one -> one.topicOffset() >= lateStart)
-                                    .count();
-            Future<Boolean> isHidden =
-                    part.isFull() || part.nextOffset() >= fence.end()
-                            ? Future.succeededFuture(false)
-                            : requests.endOf(layout.nameOf(stay.partition()))
-                                    .map(end -> part.nextOffset() < end);
-            return isHidden.map(hidden -> add(stay, part, hidden)).mapEmpty();
-        }
-
-        /**
-         * A position in a former partition has an old number of partitions, so no append can build
-         * on it.
-         */
-        private Stop add(Stay stay, KeyRead.Part part, boolean isHidden) {
-            parts.add(part.entries());
-            if (stop == Stop.END) {
-                next = new KeyOffset(part.nextOffset(), stay.count(), lateRecords);
-                stop =
-                        part.isFull()
-                                ? Stop.PAGE_FULL
-                                : isHidden ? Stop.FORMER_TRANSACTION : Stop.END;
-            }
-            return stop;
-        }
-
-        private Future<Result> join() {
-            List<Entry> all =
-                    mergesByTime
-                            ? mergedByTime(parts)
-                            : parts.stream().flatMap(List::stream).toList();
-            var result =
-                    new Result(
-                            all,
-                            partition(),
-                            next,
-                            isPlain && stop == Stop.END && !isAmbiguous(next.offset()),
-                            stop);
-            boolean hasJustMoved =
-                    !all.isEmpty() && all.get(all.size() - 1).partition() != current.partition();
-            return hasJustMoved
-                    ? Future.all(agedFences).map(result)
-                    : Future.succeededFuture(result);
-        }
-    }
-
-    /** Unlike sorting, this keeps the order within a partition whose leaders' clocks differed. */
-    private static List<Entry> mergedByTime(List<List<Entry>> parts) {
-        var left = new ArrayList<Deque<Entry>>();
-        parts.forEach(part -> left.add(new ArrayDeque<>(part)));
-        var merged = new ArrayList<Entry>();
-        for (left.removeIf(Deque::isEmpty); !left.isEmpty(); left.removeIf(Deque::isEmpty)) {
-            merged.add(
-                    Collections.min(
-                                    left,
-                                    Comparator.comparingLong(
-                                            part -> part.getFirst().stored().appendedMillis()))
-                            .removeFirst());
-        }
-        return merged;
     }
 
     private WalrusClientException unclearLateRecords(KeyOffset from) {

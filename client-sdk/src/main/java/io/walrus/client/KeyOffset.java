@@ -17,8 +17,11 @@ record KeyOffset(long offset, int partitions, int lateRecords) {
     static final int UNCOUNTED = -1;
     static final KeyOffset START = new KeyOffset(0, 0);
 
-    /** An encoded offset has room only for the remainder of the late records after this divisor. */
-    static final int LATE_MODULUS = 700;
+    /**
+     * An encoded offset has the exact number of late records below this one. It has room only for
+     * the remainder of a higher number after this divisor.
+     */
+    private static final int LATE_EXACT_END = 350;
 
     /** No partition gets this long, and 10,000 times as much still fits into a long. */
     private static final long UNIT = 100_000_000_000_000L;
@@ -27,7 +30,7 @@ record KeyOffset(long offset, int partitions, int lateRecords) {
     private static final long COUNTED_START = 2 * PARTITIONS_MAX * UNIT;
     private static final long COUNTED_UNIT = 1_000_000_000_000L;
     private static final long COUNTED_END =
-            COUNTED_START + LATE_MODULUS * PARTITIONS_MAX * COUNTED_UNIT;
+            COUNTED_START + 2 * LATE_EXACT_END * PARTITIONS_MAX * COUNTED_UNIT;
 
     KeyOffset(long offset, int partitions) {
         this(offset, partitions, UNCOUNTED);
@@ -50,11 +53,24 @@ record KeyOffset(long offset, int partitions, int lateRecords) {
         return lateRecords != UNCOUNTED;
     }
 
+    boolean isCountExact() {
+        return isCounted() && lateRecords < LATE_EXACT_END;
+    }
+
+    /** Whether the caller has seen this many late records, as far as an encoded offset can show. */
+    boolean hasCounted(int count) {
+        return folded(count) == folded(lateRecords);
+    }
+
+    private static int folded(int count) {
+        return count < LATE_EXACT_END ? count : LATE_EXACT_END + count % LATE_EXACT_END;
+    }
+
     long encode() {
         if (!isCounted() || offset >= COUNTED_UNIT) {
             return encodeUncounted();
         }
-        long prefix = lateRecords % LATE_MODULUS * PARTITIONS_MAX + partitions - 1;
+        long prefix = folded(lateRecords) * PARTITIONS_MAX + partitions - 1;
         return COUNTED_START + prefix * COUNTED_UNIT + offset;
     }
 

@@ -12,7 +12,7 @@ import io.walrus.protocol.TopicName;
 record KeyQuery(String topic, Buffer key, long fromOffset, boolean isPaged) {
 
     /** A page ends with the reply that reaches this much memory. */
-    private static final long PAGE_BYTES = 4 << 20;
+    static final long PAGE_BYTES = 4 << 20;
 
     /** Throws if an argument is invalid. */
     KeyQuery {

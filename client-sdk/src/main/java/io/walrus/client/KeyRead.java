@@ -41,7 +41,11 @@ final class KeyRead {
      * @param topicId 0 for any partition of that name
      * @param routedBy the number of partitions that the nodes should check, or 0
      */
-    record Range(String name, long from, long end, long gapsFrom, long topicId, int routedBy) {}
+    record Range(String name, long from, long end, long gapsFrom, long topicId, int routedBy) {
+        Range startingAt(long offset) {
+            return new Range(name, offset, end, gapsFrom, topicId, routedBy);
+        }
+    }
 
     /**
      * The key's records in a range, up to an offset.

@@ -12,7 +12,6 @@ import io.walrus.report.TopicState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** One life of a topic at one number of partitions, as operations on a key need it. Thread-safe. */
@@ -38,8 +37,11 @@ final class TopicLayout {
     /** Whether the nodes refuse a read that was routed by another number of partitions. */
     final boolean isChecked;
 
+    final LateRecords lateRecords = new LateRecords();
+
     private final List<Long> ids;
     private final GrowthReport report;
+    private final boolean hasPendingEnds;
     private final Map<Integer, Fence> fences = new ConcurrentHashMap<>();
 
     /** When a node last confirmed the id and the number. */
@@ -48,28 +50,30 @@ final class TopicLayout {
     TopicLayout(String topic, TopicState state, GrowthReport report, boolean isChecked) {
         this.topic = topic;
         this.topicId = state.topicId();
-        this.ids = state.partitionStates().stream().map(TopicState.Summary::topicId).toList();
+        this.ids = GrowthReport.idsIn(state);
         this.growth = PartitionGrowth.of(ids);
         this.isChecked = isChecked;
         this.report = report;
+        this.hasPendingEnds =
+                report.growthEnds().values().stream()
+                        .anyMatch(ends -> ends.containsValue(PartitionGrowth.PENDING));
     }
 
     long idOf(int partition) {
         return ids.isEmpty() ? topicId : ids.get(partition);
     }
 
-    /**
-     * Returns where a partition ended when a key left it, unless an earlier release made that
-     * growth.
-     */
-    OptionalLong recordedEndOf(Stay stay) {
-        return report.endAt(stay.partition(), stay.leftAt());
+    List<Stay> staysOf(Buffer key) {
+        return growth.staysOf(key, report::endAt);
     }
 
     /** Returns a former partition of the key whose leader had yet to record its end. */
     Optional<Stay> pendingStayOf(Buffer key) {
-        return growth.staysOf(key).stream()
-                .filter(stay -> recordedEndOf(stay).orElse(0) == GrowthReport.PENDING)
+        if (!hasPendingEnds) {
+            return Optional.empty();
+        }
+        return staysOf(key).stream()
+                .filter(stay -> stay.recordedEnd().orElse(0) == PartitionGrowth.PENDING)
                 .findFirst();
     }
 
@@ -83,8 +87,8 @@ final class TopicLayout {
     }
 
     Future<Fence> fenceOf(Stay stay, KeyRequests requests) {
-        long end = recordedEndOf(stay).orElse(GrowthReport.PENDING);
-        return end == GrowthReport.PENDING
+        long end = stay.recordedEnd().orElse(PartitionGrowth.PENDING);
+        return end == PartitionGrowth.PENDING
                 ? settle(stay.partition(), requests)
                 : Future.succeededFuture(new Fence(end, Future.succeededFuture()));
     }

@@ -52,7 +52,7 @@ public record KeyMetadata(SortedMap<Integer, Long> growthEnds, boolean isIndexed
     }
 
     /** Returns the state after the topic has grown to this many partitions. */
-    public KeyMetadata grownTo(int partitions) {
+    KeyMetadata grownTo(int partitions) {
         if (pendingGrowth().isPresent()) {
             return this;
         }

@@ -18,11 +18,21 @@ import org.jspecify.annotations.Nullable;
  * one for {@code orders@2}.
  *
  * @param state the reply to STATE for that name
+ * @param growthEnds the keys of that reply that say where the partitions ended when the topic grew
  */
-public record TopicPartitions(String name, TopicState state) {
+public record TopicPartitions(String name, TopicState state, GrowthReport growthEnds) {
+
+    /** For a caller that does not need the ends. */
+    public TopicPartitions(String name, TopicState state) {
+        this(name, state, GrowthReport.NONE);
+    }
 
     public static TopicPartitions of(ServerConnection connection, String name) {
-        return new TopicPartitions(name, connection.state(name));
+        JsonObject state = connection.callForJson(new Command.State(name));
+        return new TopicPartitions(
+                name,
+                ReportJson.read(state, TopicState.class),
+                ReportJson.read(state, GrowthReport.class));
     }
 
     /** The partition that a name selects; null if it names a whole topic. */
@@ -59,18 +69,7 @@ public record TopicPartitions(String name, TopicState state) {
 
     /** The numbers of partitions that the topic has had; only 1 for the name of a partition. */
     public PartitionGrowth growth() {
-        return PartitionGrowth.of(
-                state.partitionStates().stream()
-                        .limit(count())
-                        .map(TopicState.Summary::topicId)
-                        .toList());
-    }
-
-    /** Asks where the partitions ended when the topic grew, if it has. */
-    public GrowthReport growthEnds(ServerConnection connection) {
-        return growth().counts().size() == 1
-                ? new GrowthReport(false, Map.of())
-                : connection.call(new Command.State(name), GrowthReport.class);
+        return PartitionGrowth.of(isSeveral() ? GrowthReport.idsIn(state) : List.of());
     }
 
     /** The STATE of each partition, by name and in order. */

@@ -7,7 +7,6 @@ import io.walrus.client.Entry;
 import io.walrus.client.WalrusClient;
 import io.walrus.internal.KeyPage;
 import io.walrus.internal.PartitionGrowth.Stay;
-import io.walrus.internal.report.GrowthReport;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PlacedRead;
@@ -16,9 +15,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -56,34 +53,18 @@ final class KeyTail {
 
     /** Makes the records start with those of the key's former partitions. */
     void precedeWithFormerStays(TopicPartitions partitions) {
-        List<Stay> stays = partitions.growth().staysOf(key);
-        GrowthReport ends = partitions.growthEnds(connection);
-        var latest = new HashMap<Integer, Map.Entry<Stay, KeyTail>>();
-        for (Stay stay : stays) {
-            int index = stay.partition();
-            KeyTail part =
-                    stay.leftAt() == 0
-                            ? this
-                            : new KeyTail(connection, partitions.names().get(index), key, 0, notes);
-            Map.Entry<Stay, KeyTail> earlier = latest.put(index, Map.entry(stay, part));
-            if (earlier != null) {
-                part.next = Math.max(earlier.getValue().next, endOf(earlier.getKey(), ends));
-                earlier.getValue().until = part.next;
-            }
-            if (stay.leftAt() != 0) {
-                formerPartitions.add(part);
-            }
+        List<Stay> stays = partitions.growth().staysOf(key, partitions.growthEnds()::endAt);
+        for (Stay stay : stays.subList(0, stays.size() - 1)) {
+            String name = partitions.names().get(stay.partition());
+            var former = new KeyTail(connection, name, key, stay.start(), notes);
+            former.until = stay.end();
+            formerPartitions.add(former);
         }
-    }
-
-    /** Without a recorded end, the later stay shows all records of the partition. */
-    private long endOf(Stay stay, GrowthReport ends) {
-        long end = ends.endAt(stay.partition(), stay.leftAt()).orElse(GrowthReport.PENDING);
-        if (end == GrowthReport.PENDING) {
+        next = stays.get(stays.size() - 1).start();
+        if (stays.stream().anyMatch(Stay::runsIntoLaterStay)) {
             notes.accept(
                     "the key has returned to an earlier partition, so its records are shown by partition instead of in order");
         }
-        return end;
     }
 
     /** The topic offset up to which the partition has been read. */

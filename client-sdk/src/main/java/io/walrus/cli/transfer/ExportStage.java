@@ -1,7 +1,7 @@
 package io.walrus.cli.transfer;
 
-import io.walrus.cli.connection.ServerConnection;
 import io.walrus.cli.connection.TopicPartitions;
+import io.walrus.internal.PartitionGrowth;
 import io.walrus.internal.report.GrowthReport;
 import io.walrus.protocol.StoredRecord;
 import java.util.List;
@@ -16,16 +16,15 @@ import java.util.stream.IntStream;
  */
 record ExportStage(int partitions, List<Integer> later, GrowthReport ends) {
 
-    static List<ExportStage> of(ServerConnection connection, TopicPartitions topic) {
+    static List<ExportStage> of(TopicPartitions topic) {
         List<Integer> counts = topic.growth().counts();
-        GrowthReport ends = topic.growthEnds(connection);
         return IntStream.range(0, counts.size())
                 .mapToObj(
                         at ->
                                 new ExportStage(
                                         counts.size() == 1 ? 0 : counts.get(at),
                                         counts.subList(at + 1, counts.size()),
-                                        ends))
+                                        topic.growthEnds()))
                 .toList();
     }
 
@@ -44,7 +43,7 @@ record ExportStage(int partitions, List<Integer> later, GrowthReport ends) {
     long endOf(int partition) {
         return later.stream()
                 .flatMapToLong(count -> ends.endAt(partition, count).stream())
-                .filter(end -> end != GrowthReport.PENDING)
+                .filter(end -> end != PartitionGrowth.PENDING)
                 .findFirst()
                 .orElse(Long.MAX_VALUE);
     }

@@ -92,6 +92,11 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
     private record Range(
             String name, long topicId, Place start, Place end, TombstoneDeadline tombstones) {
 
+        /** Returns where an export continues after this range, whose start may be past its end. */
+        Place next() {
+            return start.compareTo(end) > 0 ? start : end;
+        }
+
         Range from(Place later) {
             return new Range(name, topicId, later, end, tombstones);
         }
@@ -295,7 +300,7 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
         written = 0;
         hasTimes = true;
         var rests = new ArrayList<>(ranges);
-        for (ExportStage stage : ExportStage.of(connection, partitions)) {
+        for (ExportStage stage : ExportStage.of(partitions)) {
             for (int index = 0; index < rests.size() && stage.has(index); index++) {
                 Range range = rests.get(index);
                 String subject = ranges.size() == 1 ? "the topic" : range.name();
@@ -345,9 +350,9 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
             return Optional.empty();
         }
         Place end = stableEnd(connection, done.name(), connection.state(done.name()));
-        Place start = done.start().compareTo(done.end()) > 0 ? done.start() : done.end();
         return end.segment() > done.end().segment()
-                ? Optional.of(new Range(done.name(), done.topicId(), start, end, done.tombstones()))
+                ? Optional.of(
+                        new Range(done.name(), done.topicId(), done.next(), end, done.tombstones()))
                 : Optional.empty();
     }
 
@@ -397,7 +402,7 @@ public final class TopicExportCommand extends ServerCommand implements Runnable 
         Integer partition = TopicPartitions.numberIn(range.name());
         boolean mayBeRenumbered = range.tombstones().applies();
         long stageEnd = stage.endOf(Partition.of(range.name()).index());
-        Place reached = range.start().compareTo(range.end()) > 0 ? range.start() : range.end();
+        Place reached = range.next();
         try (var entries = new EntryQueue(reader)) {
             Optional<Entry> next = entries.take();
             if (next.map(Entry::place).orElse(range.end()).compareTo(range.start()) > 0

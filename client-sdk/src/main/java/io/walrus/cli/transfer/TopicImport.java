@@ -249,7 +249,7 @@ final class TopicImport {
             return;
         }
         if (Partitioner.ofKey(key, entry.partitions()) == partition
-                && growth.staysOf(key).stream().noneMatch(stay -> stay.partition() == partition)) {
+                && !growth.hasBeenIn(partition, key.getBytes())) {
             hasWarnedOfGrowth = true;
             notes.accept(
                     ("warning: %s, line %d: the entry was appended when its topic had %d partitions, but %s has %d, so reads by key will not find it. "

@@ -2,6 +2,7 @@ package io.walrus.internal.backup;
 
 import io.walrus.internal.JsonDocument;
 import io.walrus.internal.JsonDocument.UnknownKeys;
+import io.walrus.internal.PartitionGrowth;
 import io.walrus.internal.report.GrowthReport;
 import io.walrus.protocol.BackupCommand;
 import io.walrus.report.ReportJson.OmitEmpty;
@@ -9,7 +10,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /**
  * The metadata of a partition, as {@link BackupCommand.Snapshot} returns it, a manifest stores it,
@@ -127,22 +127,7 @@ public record SavedPartition(
                 transactions,
                 isRenamed,
                 featureLevel,
-                growthEndsWith(partitions),
+                PartitionGrowth.endsAfter(growthEnds, this.partitions, partitions),
                 unknown);
-    }
-
-    /**
-     * The topic may have grown after this partition was saved, so the restored leader has to record
-     * its end.
-     */
-    private Map<Integer, Long> growthEndsWith(int count) {
-        if (count <= partitions
-                || growthEnds.isEmpty()
-                || growthEnds.containsValue(GrowthReport.PENDING)) {
-            return growthEnds;
-        }
-        var ends = new TreeMap<>(growthEnds);
-        ends.put(partitions + 1, GrowthReport.PENDING);
-        return ends;
     }
 }

@@ -26,6 +26,7 @@ import io.walrus.node.NodeFixture;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partitioner;
+import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.Verb;
@@ -334,6 +335,50 @@ final class DecideTest {
                         IntStream.range(from, to)
                                 .mapToObj(value -> events.record(key, value))
                                 .toList()));
+    }
+
+    @Test
+    void conditionOnAKeyThatNeverMovedReadsNothing() {
+        await(events.create(4));
+        var reads = new CopyOnWriteArrayList<RecordCommand.ReadKey>();
+        TypedTopic<String, Integer> watched = recording(reads);
+        long since = await(watched.readKeyPage("ada", 0)).nextOffset();
+        reads.clear();
+
+        await(watched.appendIfUnchanged("ada", since, 1));
+        assertThat(reads).isEmpty();
+    }
+
+    @Test
+    void clientCountsEachLateRecordOnce() {
+        String moved = keyThatMoves();
+        String former = name + "@0";
+        await(events.create());
+        await(app.client.setPartitions(name, 4));
+        await(app.client.topic(former, Codec.string(), Codec.json(Integer.class)).append(moved, 1));
+        var reads = new CopyOnWriteArrayList<RecordCommand.ReadKey>();
+        TypedTopic<String, Integer> watched = recording(reads);
+        long snapshot = await(watched.readKey(moved)).nextOffset();
+        await(watched.readKey(moved, snapshot));
+        reads.clear();
+
+        await(watched.readKey(moved, snapshot));
+        await(watched.appendIfUnchanged(moved, snapshot, 2));
+        assertThat(reads)
+                .filteredOn(read -> read.topic().equals(former))
+                .map(RecordCommand.ReadKey::fromOffset)
+                .containsExactly(1L, 1L);
+    }
+
+    private TypedTopic<String, Integer> recording(List<RecordCommand.ReadKey> reads) {
+        return topicOf(
+                app.intercepted(
+                        command -> {
+                            if (command.unpinned() instanceof RecordCommand.ReadKey read) {
+                                reads.add(read);
+                            }
+                            return null;
+                        }));
     }
 
     /** Returns a key of a partition that only a topic with four has. */

@@ -314,6 +314,65 @@ final class GrownTopicTest {
     }
 
     @Test
+    void conditionNoticesALateRecord() {
+        BlockingTopic<String, String> orders = placeAndGrow();
+        for (int round = 0; round < 2; round++) {
+            long whole = orders.readKey(MOVING).nextOffset();
+            long paged = orders.readKeyPage(MOVING, 0).nextOffset();
+            appendToFormerPartition("late");
+
+            for (long since : List.of(whole, paged)) {
+                assertThatThrownBy(() -> orders.appendIfUnchanged(MOVING, since, "stale"))
+                        .isInstanceOf(OffsetConflictException.class);
+            }
+        }
+        long end = orders.appendIfUnchanged(MOVING, orders.readKey(MOVING).nextOffset(), "paid");
+        long next = orders.appendIfUnchanged(MOVING, end, "shipped");
+        appendToFormerPartition("late");
+        assertThatThrownBy(() -> orders.appendIfUnchanged(MOVING, next, "stale"))
+                .isInstanceOf(OffsetConflictException.class);
+    }
+
+    @Test
+    void snapshotNoticesAsManyLateRecordsAsItsOffsetHasValues() {
+        BlockingTopic<String, String> orders = placeAndGrow();
+        long snapshot = orders.readKeyPage(MOVING, 0).nextOffset();
+        formerPartition().appendAll(Collections.nCopies(700, orders.record(MOVING, "late")));
+
+        assertThat(orders.readKey(MOVING, snapshot).entries()).hasSize(700);
+    }
+
+    @Test
+    void lateRecordsMayExceedTheLimitOfOneRead() {
+        BlockingTopic<String, String> orders = placeAndGrow();
+        BlockingTopic<String, String> former = formerPartition();
+        String large = "x".repeat(1 << 19);
+        for (int event = 0; event < 140; event++) {
+            former.append(MOVING, large);
+        }
+        orders.append(MOVING, "shipped");
+
+        KeyDecision<Integer> snapshot = count(0, 0);
+        assertThat(snapshot.state()).isEqualTo(142);
+        former.append(MOVING, "small");
+        assertThat(count(snapshot.state(), snapshot.nextOffset()).state()).isEqualTo(143);
+    }
+
+    /** This client remembers more late records than the snapshot has counted. */
+    @Test
+    void trimOfLateRecordsRepeatsNoOther() {
+        BlockingTopic<String, String> orders = placeAndGrow();
+        appendToFormerPartition("late 1");
+        appendToFormerPartition("late 2");
+        orders.readKey(MOVING, orders.readKey(MOVING).nextOffset());
+        await(embedded().trim(formerPartition().name(), 2));
+        appendToFormerPartition("late 3");
+        long snapshot = orders.readKey(MOVING, KeyHistory.REMAINING).nextOffset();
+
+        assertThat(orders.readKey(MOVING, snapshot).entries()).isEmpty();
+    }
+
+    @Test
     void tailAndImportKeepTheOrderOfKeysThatReturn(@TempDir Path dir) {
         var expected = new ArrayList<String>();
         for (int count : List.of(1, 2, 3, 4)) {

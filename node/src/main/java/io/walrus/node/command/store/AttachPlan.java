@@ -3,6 +3,7 @@ package io.walrus.node.command.store;
 import io.walrus.cli.output.CliFailure;
 import io.walrus.cli.output.EntryWriter;
 import io.walrus.cli.output.ExitCode;
+import io.walrus.internal.PartitionGrowth;
 import io.walrus.metadata.CursorPosition;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.RemoteCopy;
@@ -201,7 +202,10 @@ public record AttachPlan(
                         found.hasTransactions(),
                         found.start(),
                         found.rows().stream().map(this::attached).toList(),
-                        found.growthEndsWith(topic.partitions()));
+                        PartitionGrowth.endsAfter(
+                                found.growthEnds(),
+                                found.topic().partitions(),
+                                topic.partitions()));
     }
 
     /** History that the other cluster had attached itself stays where it was found. */

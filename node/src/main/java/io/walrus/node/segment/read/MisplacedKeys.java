@@ -1,6 +1,5 @@
 package io.walrus.node.segment.read;
 
-import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.PartitionGrowth;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
@@ -40,6 +39,9 @@ final class MisplacedKeys {
         private boolean isDone;
         private @Nullable PartitionGrowth growth;
 
+        /** It is reused, because the keys of a topic mostly have one length. */
+        private byte[] key = new byte[0];
+
         private Check(TopicMetadata partition) {
             this.partition = partition;
             this.index = partition.partition();
@@ -51,16 +53,18 @@ final class MisplacedKeys {
             if (isDone) {
                 return;
             }
-            var key = new byte[end - start];
+            if (key.length != end - start) {
+                key = new byte[end - start];
+            }
             stored.get(start, key);
             int expected = Partitioner.ofKey(key, partition.partitions());
-            if (expected != index && !hasBeenHere(Buffer.buffer(key))) {
+            if (expected != index && !growth().hasBeenIn(index, key)) {
                 isDone = true;
                 warn(topicOffset, expected);
             }
         }
 
-        private boolean hasBeenHere(Buffer key) {
+        private PartitionGrowth growth() {
             if (growth == null) {
                 growth =
                         PartitionGrowth.of(
@@ -68,7 +72,7 @@ final class MisplacedKeys {
                                         .map(TopicMetadata::id)
                                         .toList());
             }
-            return growth.staysOf(key).stream().anyMatch(stay -> stay.partition() == index);
+            return growth;
         }
 
         private void warn(long topicOffset, int expected) {

@@ -214,16 +214,6 @@ public record PartitionCatalog(
         return rows.stream().flatMap(row -> row.copy().stream());
     }
 
-    /**
-     * Returns the ends for a topic that has this many partitions. If it has grown since this
-     * catalog was written, the partition's next leader has to record that end.
-     */
-    public SortedMap<Integer, Long> growthEndsWith(int partitions) {
-        return partitions <= topic.partitions() || growthEnds.isEmpty()
-                ? growthEnds
-                : KeyMetadata.of(growthEnds).grownTo(topic.partitions() + 1).growthEnds();
-    }
-
     /** Returns this catalog with other rows. */
     public PartitionCatalog withRows(List<Row> others) {
         return new PartitionCatalog(

@@ -2,6 +2,7 @@ package io.walrus.node.storage.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.internal.PartitionGrowth;
 import io.walrus.internal.store.DirectoryStore;
 import io.walrus.metadata.Compacted;
 import io.walrus.metadata.CursorPosition;
@@ -98,8 +99,12 @@ final class PartitionCatalogTest {
 
             assertThat(grown.growthEnds()).isEqualTo(Map.of(2, 25L));
             assertThat(PartitionCatalog.decode(grown.encode())).contains(grown);
-            assertThat(grown.growthEndsWith(4)).isEqualTo(Map.of(2, 25L, 3, KeyMetadata.PENDING));
-            assertThat(GOLDEN.growthEndsWith(4)).isEmpty();
+            assertThat(PartitionGrowth.endsAfter(grown.growthEnds(), grown.topic().partitions(), 4))
+                    .isEqualTo(Map.of(2, 25L, 3, KeyMetadata.PENDING));
+            assertThat(
+                            PartitionGrowth.endsAfter(
+                                    GOLDEN.growthEnds(), GOLDEN.topic().partitions(), 4))
+                    .isEmpty();
         }
     }
 
