@@ -254,6 +254,9 @@ final class GrowingIndexesTest {
                 long millis = all[random.nextInt(all.length)] + random.nextInt(2);
                 assertThat(await(store.reads().offsetAtTimestamp(SEGMENT, from, millis)))
                         .hasValue(firstOf(all, from, millis));
+                long latest = await(store.reads().maxTimestamp(SEGMENT, from)).orElseThrow();
+                assertThat(await(store.reads().timestampBounds(SEGMENT, from, millis)))
+                        .contains(new TimestampIndex.Bounds(firstOf(all, from, millis), latest));
                 assertThat(await(store.reads().peakTimestamp(SEGMENT, from, end)))
                         .contains(peakOf(all, from, end));
             }

@@ -18,13 +18,13 @@ import io.walrus.node.segment.read.SegmentReader;
 import io.walrus.node.segment.read.TopicReads;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.TimestampIndex;
 import io.walrus.node.storage.read.ColdReadException;
 import io.walrus.node.storage.read.CopyReads;
 import io.walrus.node.storage.read.ReadResult.Stop;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.internal.KnownFields;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
@@ -194,8 +194,8 @@ public final class RoutedReads {
 
     private static CompletionStage<Optional<IndexedTimestamp>> timestampHere(
             CopyReads copy, StoredSegment segment, long offset, long epochMillis) {
-        return copy.offsetAtTimestamp(segment, offset, epochMillis)
-                .thenCombine(copy.maxTimestamp(segment, offset), RoutedReads::indexed);
+        return copy.timestampBounds(segment, offset, epochMillis)
+                .thenApply(bounds -> bounds.map(RoutedReads::indexed));
     }
 
     private static CompletionStage<Optional<IndexedTimestamp>> peakHere(
@@ -214,9 +214,7 @@ public final class RoutedReads {
                                         : timestampHere(copy, segment, offset, Long.MAX_VALUE));
     }
 
-    private static Optional<IndexedTimestamp> indexed(OptionalLong offset, OptionalLong latest) {
-        return offset.isEmpty() || latest.isEmpty()
-                ? Optional.empty()
-                : Optional.of(new IndexedTimestamp(offset.getAsLong(), latest.getAsLong()));
+    private static IndexedTimestamp indexed(TimestampIndex.Bounds bounds) {
+        return new IndexedTimestamp(bounds.offset(), bounds.latestMillis());
     }
 }

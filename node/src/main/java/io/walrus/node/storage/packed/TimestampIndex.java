@@ -24,6 +24,9 @@ public final class TimestampIndex {
     /** The first record with the latest timestamp in a range, which is -1 if it has none. */
     public record Peak(long offset, long timestampMillis) {}
 
+    /** The results of {@link #offsetAt} and {@link #latest}. */
+    public record Bounds(long offset, long latestMillis) {}
+
     private final PackedIndex index;
     private final long count;
     private final Entries entries;
@@ -72,6 +75,10 @@ public final class TimestampIndex {
             }
         }
         return found;
+    }
+
+    public Bounds bounds(long from, long timestampMillis) {
+        return new Bounds(offsetAt(from, timestampMillis), latest(from));
     }
 
     /** No entry from an offset on has a later timestamp than this. It is -1 if there are none. */

@@ -46,6 +46,20 @@ public interface CopyReads {
      */
     CompletionStage<OptionalLong> maxTimestamp(StoredSegment segment, long fromOffset);
 
+    /** Combines {@link #offsetAtTimestamp} and {@link #maxTimestamp}. */
+    default CompletionStage<Optional<TimestampIndex.Bounds>> timestampBounds(
+            StoredSegment segment, long fromOffset, long timestampMillis) {
+        return offsetAtTimestamp(segment, fromOffset, timestampMillis)
+                .thenCombine(maxTimestamp(segment, fromOffset), CopyReads::boundsOf);
+    }
+
+    private static Optional<TimestampIndex.Bounds> boundsOf(
+            OptionalLong offset, OptionalLong latest) {
+        return offset.isEmpty() || latest.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new TimestampIndex.Bounds(offset.getAsLong(), latest.getAsLong()));
+    }
+
     /**
      * Looks up the first record with the latest timestamp in {@code [fromOffset, endOffset)}.
      *

@@ -211,6 +211,13 @@ public final class SegmentReads implements CopyReads {
         return lookUp(segment, index -> index.latest(fromOffset)).thenApply(SegmentReads::unboxed);
     }
 
+    /** Needs only one worker, and one view of the index. */
+    @Override
+    public CompletionStage<Optional<TimestampIndex.Bounds>> timestampBounds(
+            StoredSegment segment, long fromOffset, long timestampMillis) {
+        return lookUp(segment, index -> index.bounds(fromOffset, timestampMillis));
+    }
+
     @Override
     public CompletionStage<Optional<TimestampIndex.Peak>> peakTimestamp(
             StoredSegment segment, long fromOffset, long endOffset) {
