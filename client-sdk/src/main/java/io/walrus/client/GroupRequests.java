@@ -6,12 +6,16 @@ import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.common.Contexts;
 import io.walrus.internal.Takes;
-import io.walrus.internal.wire.TakeOrigin;
+import io.walrus.internal.wire.TakenPart;
+import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
+import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.KnownFields;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -58,6 +62,8 @@ final class GroupRequests {
     /** Whether the last take found entries, so that the next partition may have some too. */
     private volatile boolean mayHaveBacklog;
 
+    private volatile TakeSpread spread = TakeSpread.NONE;
+
     GroupRequests(
             WalrusClient client,
             Incarnations incarnations,
@@ -81,11 +87,27 @@ final class GroupRequests {
 
     /** Takes entries from the next partition that has any. */
     Future<List<TakenEntry>> take(GroupCommand.Take take) {
+        return take(take, 1);
+    }
+
+    /** Like {@link #take}, but asks several partitions at once if they have had few entries. */
+    Future<List<TakenEntry>> takeFromSeveral(GroupCommand.Take take) {
+        int parts = counts.acceptsFields() ? spread.partsOf(take) : 1;
+        return take(take, parts)
+                .andThen(
+                        taken -> {
+                            if (taken.succeeded() && !taken.result().isEmpty()) {
+                                spread = TakeSpread.after(take, parts, taken.result());
+                            }
+                        });
+    }
+
+    private Future<List<TakenEntry>> take(GroupCommand.Take take, int parts) {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(take.waitMillis());
         if (counts.of(topic) == null) {
             return takeWhole(take, deadlineNanos);
         }
-        return takeAny(take, deadlineNanos)
+        return takeAny(take, parts, deadlineNanos)
                 .recover(
                         failure -> {
                             if (!WalrusClientException.hasCode(failure, ErrorCode.NO_TOPIC)) {
@@ -101,20 +123,23 @@ final class GroupRequests {
                 .recover(
                         failure ->
                                 counts.learnFrom(topic, failure)
-                                        ? takeAny(take, deadlineNanos)
+                                        ? takeAny(take, 1, deadlineNanos)
                                         : Future.failedFuture(failure));
     }
 
     /** A backlog is taken from each partition's own node, so that no other has to relay it. */
-    private Future<List<TakenEntry>> takeAny(GroupCommand.Take take, long deadlineNanos) {
+    private Future<List<TakenEntry>> takeAny(
+            GroupCommand.Take take, int parts, long deadlineNanos) {
         Future<List<TakenEntry>> direct =
-                mayHaveBacklog
+                mayHaveBacklog && parts == 1
                         ? currentCount().compose(count -> takeFromNext(take, count))
                         : Future.succeededFuture(List.of());
         return Contexts.onCaller(
                 direct.compose(
                                 entries ->
-                                        entries.isEmpty() ? awaitAny(take, deadlineNanos) : direct)
+                                        entries.isEmpty()
+                                                ? awaitAny(take, parts, deadlineNanos)
+                                                : direct)
                         .andThen(this::noteOutcome));
     }
 
@@ -135,15 +160,18 @@ final class GroupRequests {
         return takeFrom(directed(take, partition, 0));
     }
 
-    private Future<List<TakenEntry>> awaitAny(GroupCommand.Take take, long deadlineNanos) {
+    private Future<List<TakenEntry>> awaitAny(
+            GroupCommand.Take take, int parts, long deadlineNanos) {
         Supplier<Future<List<TakenEntry>>> sweep = () -> new Sweep(take, deadlineNanos).start();
         // Rounded up, so that an empty result never comes before the deadline.
         long millisLeft =
                 TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime() + 999_999);
         var any = new GroupCommand.TakeAny(Takes.withWait(take, millisLeft), lastServed + 1);
+        Fields fields =
+                parts == 1 ? Fields.NONE : Fields.NONE.with(KnownFields.PARTS, (long) parts);
         return sweepFallback.send(
                 () ->
-                        send(any)
+                        send(fields.on(any))
                                 .recover(
                                         failure ->
                                                 needsSweep(failure)
@@ -152,7 +180,7 @@ final class GroupRequests {
                 sweep);
     }
 
-    private Future<List<TakenEntry>> send(GroupCommand.TakeAny any) {
+    private Future<List<TakenEntry>> send(Command any) {
         // Composed, because an application's own transport may throw.
         return Future.succeededFuture(any)
                 .compose(client::send)
@@ -163,12 +191,14 @@ final class GroupRequests {
         if (!(reply instanceof Reply.Entries some)) {
             return List.of();
         }
-        TakeOrigin origin = TakeOrigin.of(some.entries());
-        var ids = new Incarnation(origin.topicId(), origin.groupId());
-        lastServed = origin.partition();
-        return TakeOrigin.entriesOf(some.entries()).stream()
-                .map(one -> TakenEntry.of(one, true, origin.partition(), ids))
-                .toList();
+        var taken = new ArrayList<TakenEntry>(some.entries().size());
+        for (TakenPart part : TakenPart.decode(some.entries())) {
+            var ids = new Incarnation(part.topicId(), part.groupId());
+            part.entries()
+                    .forEach(one -> taken.add(TakenEntry.of(one, true, part.partition(), ids)));
+            lastServed = part.partition();
+        }
+        return taken;
     }
 
     private static boolean needsSweep(Throwable failure) {

@@ -487,8 +487,8 @@ public final class GroupWorker {
             var take = new TakeOptions().setEntriesMax(room).setHoldMillis(options.getHoldMillis());
             // A request that does not wait follows the acknowledgement on the same connection.
             return ahead > 0
-                    ? track(group.take(take.setWaitMillis(0)))
-                    : group.take(take.setWaitMillis(WAIT_MILLIS));
+                    ? track(group.takeFromSeveral(take.setWaitMillis(0)))
+                    : group.takeFromSeveral(take.setWaitMillis(WAIT_MILLIS));
         }
 
         @Override

@@ -77,6 +77,11 @@ final class PartitionCounts {
         return Boolean.TRUE.equals(isChecked);
     }
 
+    /** Whether requests may have fields, which came with the same feature level as the check. */
+    boolean acceptsFields() {
+        return isChecked();
+    }
+
     /** Whether {@link #isChecked} still needs a lookup. */
     boolean isUnsure() {
         return isChecked == null;

@@ -210,6 +210,11 @@ public final class TopicGroup {
         return requests.take(takeCommand(options));
     }
 
+    /** Like {@link #take}, but the entries may belong to several partitions. */
+    Future<List<TakenEntry>> takeFromSeveral(TakeOptions options) {
+        return requests.takeFromSeveral(takeCommand(options));
+    }
+
     private GroupCommand.Take takeCommand(TakeOptions options) {
         return new GroupCommand.Take(
                 topic,

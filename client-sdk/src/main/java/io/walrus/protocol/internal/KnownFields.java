@@ -23,6 +23,12 @@ public final class KnownFields {
      */
     public static final Field<Long> PARTITIONS = declare(Field.number("partitions"));
 
+    /**
+     * The number of partitions that TAKEANY may ask at once, each for an equal part of its limits.
+     * The reply may then have entries of all of them.
+     */
+    public static final Field<Long> PARTS = declare(Field.number("parts"));
+
     /** The identity that the sender knows for the segment that its request names. */
     public static final Field<Long> SEGMENT_IDENTITY = declare(Field.number("node.identity"));
 

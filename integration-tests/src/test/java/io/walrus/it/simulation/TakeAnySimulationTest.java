@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.walrus.internal.wire.TakeOrigin;
+import io.walrus.internal.wire.TakenPart;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.GroupTopic;
@@ -17,6 +17,8 @@ import io.walrus.protocol.Receipt;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.StoredRecord;
+import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.KnownFields;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -165,18 +167,29 @@ final class TakeAnySimulationTest {
         var take =
                 new GroupCommand.Take(JOBS, GROUP, time.between(1, 8), 1 << 16, 2_000, waitMillis);
         Set<String> finishedBefore = Set.copyOf(acknowledged);
+        long partsMax = time.between(1, 4);
+        Fields fields = partsMax == 1 ? Fields.NONE : Fields.NONE.with(KnownFields.PARTS, partsMax);
         return clients.connect()
-                .send(new GroupCommand.TakeAny(take, time.between(0, 100)))
+                .send(fields.on(new GroupCommand.TakeAny(take, time.between(0, 100))))
                 .compose(
-                        reply ->
-                                reply instanceof Reply.Entries some
-                                        ? finish(clients, some.entries(), finishedBefore)
-                                        : Future.succeededFuture(reply));
+                        reply -> {
+                            if (!(reply instanceof Reply.Entries some)) {
+                                return Future.succeededFuture();
+                            }
+                            List<TakenPart> parts = TakenPart.decode(some.entries());
+                            if (parts.size() > partsMax
+                                    || some.entries().size() - 1 > take.maxEntries()) {
+                                time.fail("a reply exceeds the limits of " + take + ": " + parts);
+                            }
+                            return Future.join(
+                                    parts.stream()
+                                            .map(part -> finish(clients, part, finishedBefore))
+                                            .toList());
+                        });
     }
 
-    private Future<Reply> finish(Clients clients, List<Buffer> reply, Set<String> finishedBefore) {
-        TakeOrigin origin = TakeOrigin.of(reply);
-        List<Buffer> entries = TakeOrigin.entriesOf(reply);
+    private Future<Reply> finish(Clients clients, TakenPart origin, Set<String> finishedBefore) {
+        List<Buffer> entries = origin.entries();
         List<String> values =
                 entries.stream()
                         .map(

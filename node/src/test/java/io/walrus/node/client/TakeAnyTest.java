@@ -2,6 +2,7 @@ package io.walrus.node.client;
 
 import static io.walrus.node.NodeFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -14,14 +15,20 @@ import io.walrus.client.TakenEntry;
 import io.walrus.client.TopicGroup;
 import io.walrus.client.TopicGroupOptions;
 import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientOptions;
+import io.walrus.internal.wire.TakenPart;
 import io.walrus.node.RawClient;
+import io.walrus.node.RecordingProxy;
 import io.walrus.node.ThreeNodes;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
+import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.Verb;
+import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.KnownFields;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -135,6 +142,61 @@ final class TakeAnyTest {
 
         Awaitility.await().until(() -> handled.size() >= jobs.size());
         assertThat(handled).containsExactlyInAnyOrderElementsOf(jobs);
+    }
+
+    @Test
+    void partsDivideTheLimitsAmongPartitions() {
+        for (int partition : List.of(0, 0, 0, 1, 2, 2, 2, 3)) {
+            walrus.put(topic + "@" + partition, Buffer.buffer("job"));
+        }
+
+        assertThat(takeParts(3, 7, 1 << 20))
+                .extracting(TakenPart::partition, part -> part.entries().size())
+                .containsExactly(tuple(0, 2), tuple(1, 1), tuple(2, 2));
+    }
+
+    @Test
+    void entryThatWouldOverfillAReplyIsGivenBack() {
+        for (int partition = 0; partition < 2; partition++) {
+            walrus.put(topic + "@" + partition, Buffer.buffer(new byte[700]));
+        }
+
+        List<TakenPart> parts = takeParts(2, 10, 1_000);
+
+        assertThat(parts).hasSize(1);
+        assertThat(await(groupAt(command -> false).take(WAITING)))
+                .extracting(TakenEntry::partition)
+                .containsExactly(1 - parts.get(0).partition());
+    }
+
+    @Test
+    void workerAsksSeveralPartitionsAtOnceWhileEachHasFewEntries() {
+        var proxy = new RecordingProxy(vertx, nodes.node(1).clientPort());
+        WalrusClient client =
+                WalrusClient.create(
+                        vertx, new WalrusClientOptions().setAddresses("127.0.0.1:" + proxy.port()));
+        // The reply tells the client that the cluster accepts fields.
+        await(client.appendRecord(topic, TopicRecord.of("first", "first")));
+        var handled = new ConcurrentLinkedQueue<TakenEntry>();
+        client.group(topic, "workers")
+                .work(new GroupWorkerOptions(), job -> Future.succeededFuture(handled.add(job)));
+        Awaitility.await().until(() -> proxy.take().contains("WITH parts=5 TAKEANY"));
+
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            var unused = client.append(topic + "@" + partition, Buffer.buffer("job"));
+        }
+
+        Awaitility.await().until(() -> handled.size() > PARTITIONS);
+        assertThat(handled).hasSize(PARTITIONS + 1).allMatch(job -> job.deliveries() == 1);
+        Awaitility.await().until(() -> walrus.group(topic, "workers").report().taken() == 0);
+    }
+
+    private List<TakenPart> takeParts(long parts, int entriesMax, int bytesMax) {
+        var take = new GroupCommand.Take(topic, "workers", entriesMax, bytesMax, 600_000, 60_000);
+        Command request =
+                Fields.NONE.with(KnownFields.PARTS, parts).on(new GroupCommand.TakeAny(take, 0));
+        return TakenPart.decode(
+                ((Reply.Entries) await(nodes.node(1).client().send(request))).entries());
     }
 
     @Test

@@ -1,7 +1,7 @@
 package io.walrus.node.adapter.tcp;
 
 import io.vertx.core.buffer.Buffer;
-import io.walrus.internal.wire.TakeOrigin;
+import io.walrus.internal.wire.TakenPart;
 import io.walrus.node.adapter.verb.GroupRequests;
 import io.walrus.node.adapter.verb.NativeVerbs;
 import io.walrus.node.security.access.AccessGate;
@@ -74,22 +74,25 @@ final class DeliveryRights {
 
     /** If this fails, the entries are redelivered when their hold expires. */
     private void giveBack(Command sent, GroupCommand take, Reply.Entries taken) {
-        Command request;
         if (take instanceof GroupCommand.TakeAny) {
-            TakeOrigin origin = TakeOrigin.of(taken.entries());
-            var partition = new Partition(take.topic(), origin.partition());
-            request =
-                    new PinnedCommand(
-                            origin.topicId(),
-                            origin.groupId(),
-                            giveBackOf(partition, take, TakeOrigin.entriesOf(taken.entries())));
-        } else {
-            GiveBack giveBack = giveBackOf(Partition.of(take.topic()), take, taken.entries());
-            request =
-                    sent instanceof PinnedCommand pinned
-                            ? new PinnedCommand(pinned.topicId(), pinned.groupId(), giveBack)
-                            : giveBack;
+            for (TakenPart part : TakenPart.decode(taken.entries())) {
+                var partition = new Partition(take.topic(), part.partition());
+                send(
+                        new PinnedCommand(
+                                part.topicId(),
+                                part.groupId(),
+                                giveBackOf(partition, take, part.entries())));
+            }
+            return;
         }
+        GiveBack giveBack = giveBackOf(Partition.of(take.topic()), take, taken.entries());
+        send(
+                sent instanceof PinnedCommand pinned
+                        ? new PinnedCommand(pinned.topicId(), pinned.groupId(), giveBack)
+                        : giveBack);
+    }
+
+    private void send(Command request) {
         verbs.answer(request, false, () -> true, reply -> {});
     }
 

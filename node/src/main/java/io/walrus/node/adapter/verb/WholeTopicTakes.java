@@ -2,7 +2,7 @@ package io.walrus.node.adapter.verb;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.internal.Takes;
-import io.walrus.internal.wire.TakeOrigin;
+import io.walrus.internal.wire.TakenPart;
 import io.walrus.metadata.MetadataService;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.operation.group.TakeOptions;
@@ -14,13 +14,16 @@ import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.RefusedException;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.node.task.Requester;
-import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
+import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.KnownFields;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -55,7 +58,8 @@ public final class WholeTopicTakes {
      * Completes with the elements of the reply. It has none only if all partitions are empty, so
      * the request starts again when the topic grows.
      */
-    CompletionStage<List<Buffer>> answer(GroupCommand.TakeAny any, Requester requester) {
+    CompletionStage<List<Buffer>> answer(
+            GroupCommand.TakeAny any, Fields fields, Requester requester) {
         GroupCommand.Take take = any.take();
         var partitions = new ArrayList<>(metadata.view().partitionsOf(take.topic()));
         if (partitions.isEmpty()) {
@@ -80,13 +84,37 @@ public final class WholeTopicTakes {
                         () -> requester.isConnected() && !hasGrown.getAsBoolean(),
                         requester::chargedUser,
                         requester::awaitStore);
-        return new Round(take, untilGrown)
+        return new Round(take, partsOf(take, fields, partitions), untilGrown)
                 .start(partitions)
                 .thenCompose(
                         reply ->
                                 reply.isEmpty() && hasGrown.getAsBoolean()
-                                        ? answer(restOf(any, startNanos), requester)
+                                        ? answer(restOf(any, startNanos), fields, requester)
                                         : CompletableFuture.completedStage(reply));
+    }
+
+    /**
+     * Returns the number of partitions to ask at once. Those that are known to be empty do not
+     * count, so that a burst in an idle topic gets the whole limits.
+     */
+    private int partsOf(GroupCommand.Take take, Fields fields, List<TopicMetadata> partitions) {
+        long allowed =
+                Math.min(
+                        fields.get(KnownFields.PARTS).orElse(1L),
+                        Math.min(TakenPart.COUNT_MAX, take.maxEntries()));
+        if (allowed <= 1) {
+            return 1;
+        }
+        long candidates =
+                partitions.stream()
+                        .filter(partition -> !queues.isWatched(queueOf(partition, take, 0)))
+                        .limit(allowed)
+                        .count();
+        return (int) Math.max(1, candidates);
+    }
+
+    private static WorkQueue queueOf(TopicMetadata partition, GroupCommand.Take take, long id) {
+        return new WorkQueue(StoredTopic.of(partition), take.group(), id);
     }
 
     private GroupCommand.TakeAny restOf(GroupCommand.TakeAny any, long startNanos) {
@@ -95,25 +123,60 @@ public final class WholeTopicTakes {
                 Takes.withWait(any.take(), any.waitMillis() - waitedMillis), any.first());
     }
 
-    /** Waits in the partitions that the topic has now. */
+    /**
+     * Waits in the partitions that the topic has now. The first entries end the waiting, and the
+     * reply includes those of the attempts that are in flight. The lock guards the parts.
+     */
     private final class Round {
         private final GroupCommand.Take take;
+        private final int partsMax;
         private final Requester requester;
         private final WorkQueues.Wait wait;
-        private final CompletableFuture<List<Buffer>> reply = new CompletableFuture<>();
+        private final List<TakenPart> parts = new ArrayList<>();
+        private long takenBytes;
+        private boolean hasReplied;
         private volatile @Nullable RefusedException refusal;
 
-        Round(GroupCommand.Take take, Requester requester) {
+        Round(GroupCommand.Take take, int partsMax, Requester requester) {
             this.take = take;
+            this.partsMax = partsMax;
             this.requester = requester;
             this.wait = queues.newWait(requester);
         }
 
         CompletionStage<List<Buffer>> start(List<TopicMetadata> partitions) {
-            Stages.onSuccess(
-                    wait.start(partitions.stream().map(Source::new).toList(), 1, take.waitMillis()),
-                    ended -> Stages.complete(reply, List.of(), refusal));
-            return reply;
+            List<Source> sources = partitions.stream().map(Source::new).toList();
+            return wait.start(sources, partsMax, take.waitMillis())
+                    .thenApply(ended -> reply(partitions));
+        }
+
+        /** The parts keep the order of the turns, so that the next request can follow the last. */
+        private synchronized List<Buffer> reply(List<TopicMetadata> inTurn) {
+            hasReplied = true;
+            RefusedException last = refusal;
+            if (parts.isEmpty() && last != null) {
+                throw last;
+            }
+            int first = inTurn.get(0).partition();
+            parts.sort(
+                    Comparator.comparingInt(
+                            part -> Math.floorMod(part.partition() - first, inTurn.size())));
+            return TakenPart.encode(parts);
+        }
+
+        /** An entry may be larger than its part of the limit, but only one may exceed all of it. */
+        private synchronized boolean add(TakenPart part) {
+            long bytes =
+                    part.entries().stream().mapToLong(one -> Receipt.payloadOf(one).length()).sum();
+            boolean fits =
+                    parts.isEmpty()
+                            || (parts.size() < partsMax && takenBytes + bytes <= take.maxBytes());
+            if (hasReplied || !fits) {
+                return false;
+            }
+            parts.add(part);
+            takenBytes += bytes;
+            return true;
         }
 
         private final class Source implements WorkQueues.Source {
@@ -126,41 +189,41 @@ public final class WholeTopicTakes {
             /** The line is shared by all incarnations of the group, so it needs no id. */
             @Override
             public WorkQueue queue() {
-                return queueWithId(0);
+                return queueOf(partition, take, 0);
             }
 
-            private WorkQueue queueWithId(long id) {
-                return new WorkQueue(StoredTopic.of(partition), take.group(), id);
-            }
-
-            /** Asking for the report creates a group that the partition inherits. */
             @Override
             public CompletionStage<List<Buffer>> attempt() {
                 return WorkQueue.find(metadata.view(), partition, take.group())
                         .map(this::takeFrom)
-                        .orElseGet(
-                                () ->
-                                        plane.group(StoredTopic.of(partition), take.group())
-                                                .thenCompose(
-                                                        report ->
-                                                                takeFrom(
-                                                                        queueWithId(
-                                                                                report
-                                                                                        .groupId()))));
+                        .orElseGet(this::takeFromInherited);
+            }
+
+            /** Asking for the report creates a group that the partition inherits. */
+            private CompletionStage<List<Buffer>> takeFromInherited() {
+                return plane.group(StoredTopic.of(partition), take.group())
+                        .thenCompose(
+                                report -> takeFrom(queueOf(partition, take, report.groupId())));
             }
 
             private CompletionStage<List<Buffer>> takeFrom(WorkQueue queue) {
-                // The origin is an element of the reply too.
+                // The origins are an element of the reply too.
                 int entriesMax = Math.min(take.maxEntries(), Command.BATCH_ENTRIES_MAX - 1);
-                var options = new TakeOptions(entriesMax, take.maxBytes(), take.holdMillis(), true);
+                var options =
+                        new TakeOptions(
+                                entriesMax / partsMax,
+                                Math.max(1, take.maxBytes() / partsMax),
+                                take.holdMillis(),
+                                true);
                 return queues.take(queue, options, requester)
                         .thenApply(entries -> deliver(queue, entries));
             }
 
             private List<Buffer> deliver(WorkQueue queue, List<Buffer> entries) {
                 if (!entries.isEmpty()) {
-                    var origin = new TakeOrigin(partition.partition(), partition.id(), queue.id());
-                    if (!reply.complete(origin.with(entries))) {
+                    if (!add(
+                            new TakenPart(
+                                    partition.partition(), partition.id(), queue.id(), entries))) {
                         var unused = queues.giveBack(queue, GroupRequests.unhandled(entries), 0);
                     }
                     wait.end();

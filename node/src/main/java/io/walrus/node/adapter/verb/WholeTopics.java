@@ -72,7 +72,8 @@ final class WholeTopics {
                 || (command instanceof Command.Wait wait && wait.isAtSharedCursor())) {
             waits.awaitAny(partitions, router.request(toEach, requester, answer));
         } else if (command instanceof GroupCommand.TakeAny any) {
-            Answer.of(answer).completeWith(PeerCalls.TAKEN, takes.answer(any, requester));
+            Answer.of(answer)
+                    .completeWith(PeerCalls.TAKEN, takes.answer(any, Fields.of(sent), requester));
         } else if (WholeTopicGroups.covers(command)) {
             new WholeTopicGroups(router, metadata, requester.chargedUser()).answer(sent, answer);
         } else if (command instanceof Command.Roll

@@ -140,7 +140,7 @@ public final class RoutedQueues implements WorkQueues {
     }
 
     /** Whether a queue was empty when it was last asked, and will signal when that changes. */
-    boolean isWatched(WorkQueue queue) {
+    public boolean isWatched(WorkQueue queue) {
         String state = stateOf(queue);
         return metadata.view()
                 .topic(state)
