@@ -114,6 +114,15 @@ public interface Codec<T> {
     }
 
     private static Buffer encodeUtf8(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (Character.isSurrogate(text.charAt(i))) {
+                return encodeStrictly(text);
+            }
+        }
+        return Buffer.buffer(text.getBytes(UTF_8));
+    }
+
+    private static Buffer encodeStrictly(String text) {
         try {
             ByteBuffer bytes = UTF_8.newEncoder().encode(CharBuffer.wrap(text.toCharArray()));
             return Buffer.buffer(bytes.limit())
@@ -124,7 +133,13 @@ public interface Codec<T> {
         }
     }
 
+    /** The fast decoder replaces whatever is malformed with U+FFFD. */
     private static String decodeUtf8(Buffer bytes) {
+        String text = bytes.toString(UTF_8);
+        return text.indexOf(0xFFFD) < 0 ? text : decodeStrictly(bytes);
+    }
+
+    private static String decodeStrictly(Buffer bytes) {
         ByteBuffer input = ByteBuffer.wrap(bytes.getBytes());
         try {
             return UTF_8.newDecoder().decode(input).toString();

@@ -99,7 +99,7 @@ final class JacksonDefaults {
     record Mappers(
             Type type,
             JavaType declared,
-            List<Object> settings,
+            Settings settings,
             ObjectMapper plain,
             @Nullable ObjectMapper kotlin,
             boolean skipsUnasked,
@@ -107,7 +107,7 @@ final class JacksonDefaults {
 
         Mappers(
                 Type type,
-                List<Object> settings,
+                Settings settings,
                 ObjectMapper plain,
                 @Nullable ObjectMapper kotlin,
                 boolean skipsUnasked) {
@@ -139,10 +139,10 @@ final class JacksonDefaults {
      */
     static Mappers mappersFor(Type type, @Nullable ObjectMapper given, @Nullable Mappers previous) {
         ObjectMapper original = given != null ? given : DatabindCodec.mapper();
-        List<Object> settings = settingsOf(original);
-        if (previous != null && previous.settings().equals(settings)) {
+        if (previous != null && previous.settings().areThoseOf(original)) {
             return previous;
         }
+        Settings settings = Settings.of(original);
         if (given != null) {
             return new Mappers(type, settings, given, null, false);
         }
@@ -159,15 +159,34 @@ final class JacksonDefaults {
         return copy;
     }
 
-    /** Returns those parts of a mapper that are replaced when it is configured. */
-    private static List<Object> settingsOf(ObjectMapper mapper) {
-        return List.of(
-                mapper.getSerializationConfig(),
-                mapper.getDeserializationConfig(),
-                mapper.getSerializerFactory(),
-                mapper.getDeserializationContext(),
-                mapper.getFactory().getGeneratorFeatures(),
-                mapper.getFactory().getParserFeatures());
+    /** Those parts of a mapper that are replaced when it is configured. */
+    record Settings(
+            Object writing,
+            Object reading,
+            Object serializers,
+            Object context,
+            int generatorFeatures,
+            int parserFeatures) {
+
+        static Settings of(ObjectMapper mapper) {
+            return new Settings(
+                    mapper.getSerializationConfig(),
+                    mapper.getDeserializationConfig(),
+                    mapper.getSerializerFactory(),
+                    mapper.getDeserializationContext(),
+                    mapper.getFactory().getGeneratorFeatures(),
+                    mapper.getFactory().getParserFeatures());
+        }
+
+        /** Runs for every value, so it builds nothing. */
+        boolean areThoseOf(ObjectMapper mapper) {
+            return writing.equals(mapper.getSerializationConfig())
+                    && reading.equals(mapper.getDeserializationConfig())
+                    && serializers.equals(mapper.getSerializerFactory())
+                    && context.equals(mapper.getDeserializationContext())
+                    && generatorFeatures == mapper.getFactory().getGeneratorFeatures()
+                    && parserFeatures == mapper.getFactory().getParserFeatures();
+        }
     }
 
     static boolean isKotlin(Class<?> type) {

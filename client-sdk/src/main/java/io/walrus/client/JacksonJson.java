@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,9 @@ final class JacksonJson<T> implements Codec<T> {
     /** Replaced when the application has configured its mapper again. */
     private volatile @Nullable Mappers latest;
 
+    /** A reading that no thread is using. Its reader is expensive to build. */
+    private final AtomicReference<@Nullable Reading> spare = new AtomicReference<>();
+
     JacksonJson(Type type, @Nullable ObjectCodec mapper) {
         // The class literal makes this fail at once if Databind is missing.
         if (!ObjectMapper.class.isInstance(mapper) && mapper != null) {
@@ -67,11 +71,11 @@ final class JacksonJson<T> implements Codec<T> {
         Mappers mappers = mappers();
         OpenPairs pairs = mappers.verdicts().new OpenPairs();
         try {
-            byte[] json = writeWatched(mappers, value, pairs);
-            if (pairs.needCheck() || Arrays.equals(json, NULL)) {
-                new Reading(mappers).check(value, json, pairs);
+            Buffer json = writeWatched(mappers, value, pairs);
+            if (pairs.needCheck() || isNull(json)) {
+                new Reading(mappers).check(value, json.getBytes(), pairs);
             }
-            return Buffer.buffer(json);
+            return json;
         } catch (IllegalArgumentException refused) {
             if (mappers.kotlin() == null) {
                 throw refused;
@@ -84,13 +88,19 @@ final class JacksonJson<T> implements Codec<T> {
 
     @Override
     public T decode(Buffer bytes) {
-        var reading = new Reading(mappers());
+        Mappers mappers = mappers();
+        Reading used = spare.getAndSet(null);
+        Reading reading =
+                used != null && used.mappers.settings().equals(mappers.settings())
+                        ? used
+                        : new Reading(mappers);
         try {
             byte[] json = bytes.getBytes();
             T value = reading.read(json);
             if (value != null) {
                 reading.requireWritten(json, value);
             }
+            spare.lazySet(reading.cleared());
             return value;
         } catch (IOException failure) {
             throw new IllegalArgumentException(
@@ -99,12 +109,16 @@ final class JacksonJson<T> implements Codec<T> {
         }
     }
 
-    private byte[] writeWatched(Mappers mappers, T value, OpenPairs pairs) {
+    private static boolean isNull(Buffer json) {
+        return json.length() == NULL.length && Arrays.equals(json.getBytes(), NULL);
+    }
+
+    private Buffer writeWatched(Mappers mappers, T value, OpenPairs pairs) {
         try {
             return JacksonWatcher.write(writer(mappers, mappers.plain()), value, pairs);
         } catch (IOException | RuntimeException unwatchable) {
             // A serializer may insist on the generator of its own format.
-            return write(mappers, mappers.plain(), value);
+            return Buffer.buffer(write(mappers, mappers.plain(), value));
         }
     }
 
@@ -162,15 +176,29 @@ final class JacksonJson<T> implements Codec<T> {
 
         private boolean lacksConstructor;
 
+        private @Nullable ObjectReader best;
+
         Reading(Mappers mappers) {
             this.mappers = mappers;
             this.declared = mappers.declared();
             this.suspect = declared.getRawClass();
         }
 
+        /** Forgets what the last value has shown. */
+        Reading cleared() {
+            unknown.clear();
+            misnamed.clear();
+            suspect = declared.getRawClass();
+            lacksConstructor = false;
+            return this;
+        }
+
         T read(byte[] json) throws IOException {
+            if (best == null) {
+                best = reader(mappers.best()).withHandler(this);
+            }
             try {
-                return reader(mappers.best()).withHandler(this).readValue(json);
+                return best.readValue(json);
             } catch (IOException failure) {
                 if (mappers.kotlin() == null) {
                     throw failure;

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectWriter;
+import io.vertx.core.buffer.Buffer;
 import io.walrus.client.JacksonDefaults.Mappers;
 import io.walrus.client.JacksonProperties.Kind;
 import java.io.IOException;
@@ -196,7 +197,7 @@ record JacksonLosses(Mappers mappers, ObjectWriter writer) {
 
     private Outline outline(Object value) throws IOException {
         var classes = new LinkedHashMap<List<String>, Set<Class<?>>>();
-        byte[] json =
+        Buffer json =
                 JacksonWatcher.write(
                         writer,
                         value,
@@ -206,7 +207,7 @@ record JacksonLosses(Mappers mappers, ObjectWriter writer) {
                                         .add(type);
                             }
                         });
-        return new Outline(treeOf(json), classes);
+        return new Outline(treeOf(json.getBytes()), classes);
     }
 
     private static List<String> pathOf(JsonStreamContext place) {

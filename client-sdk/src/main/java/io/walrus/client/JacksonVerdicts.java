@@ -3,8 +3,10 @@ package io.walrus.client;
 import com.fasterxml.jackson.core.JsonStreamContext;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -18,21 +20,34 @@ final class JacksonVerdicts {
 
     private static final int ENTRIES_MAX = 4_096;
 
-    /** Stands for a class without keeping its loader alive. */
-    private static final ClassValue<Object> IDS =
+    /** Stands for a class without keeping its loader alive. Each class has one instance. */
+    private static final class ClassId {
+        final boolean isBean;
+        final boolean isGeneric;
+
+        ClassId(Class<?> type) {
+            this.isBean = JacksonWatcher.isBean(type);
+            this.isGeneric = type.getTypeParameters().length > 0;
+        }
+    }
+
+    private static final ClassValue<ClassId> IDS =
             new ClassValue<>() {
                 @Override
-                protected Object computeValue(Class<?> type) {
-                    return new Object();
+                protected ClassId computeValue(Class<?> type) {
+                    return new ClassId(type);
                 }
             };
+
+    /** Owns the outermost value. */
+    private static final Object TOP = new Object();
 
     /**
      * A concrete class, and the field whose declared type it must be read as.
      *
-     * @param owner the class with the field, or its own pair if it is generic; null at the top
+     * @param owner the class with the field, or its own pair if it is generic
      */
-    private record Pair(@Nullable Object owner, @Nullable String field, Object concrete) {}
+    private record Pair(Object owner, String field, ClassId concrete) {}
 
     private enum Verdict {
         READABLE,
@@ -41,49 +56,83 @@ final class JacksonVerdicts {
         WRITE_ONLY
     }
 
-    private final Map<Pair, Verdict> verdicts = new ConcurrentHashMap<>();
+    /** By the parts of their pairs, so that looking one up allocates nothing. */
+    private final Map<Object, Map<String, Map<ClassId, Verdict>>> verdicts =
+            new ConcurrentHashMap<>();
+
+    private final AtomicInteger verdictCount = new AtomicInteger();
     private final Map<Object, JacksonProperties> properties = new ConcurrentHashMap<>();
 
     JacksonProperties propertiesOf(Class<?> type, Function<Class<?>, JacksonProperties> find) {
         JacksonProperties known = properties.get(IDS.get(type));
-        return known != null ? known : remember(properties, IDS.get(type), find.apply(type));
-    }
-
-    private static <K, V> V remember(Map<K, V> cache, K key, V value) {
-        if (cache.size() < ENTRIES_MAX) {
-            cache.put(key, value);
-        }
-        return value;
-    }
-
-    private static Pair pairOf(Class<?> concrete, JsonStreamContext place) {
-        for (JsonStreamContext level = place; level != null; level = level.getParent()) {
-            Object owner = level.inObject() ? level.getCurrentValue() : null;
-            if (owner != null && JacksonWatcher.isBean(owner.getClass())) {
-                Class<?> type = owner.getClass();
-                boolean isGeneric = type.getTypeParameters().length > 0;
-                return new Pair(
-                        isGeneric ? pairOf(type, level.getParent()) : IDS.get(type),
-                        level.getCurrentName(),
-                        IDS.get(concrete));
+        if (known == null) {
+            known = find.apply(type);
+            if (properties.size() < ENTRIES_MAX) {
+                properties.put(IDS.get(type), known);
             }
         }
-        return new Pair(null, null, IDS.get(concrete));
+        return known;
+    }
+
+    private @Nullable Verdict verdictOn(Object owner, String field, ClassId concrete) {
+        return verdicts.getOrDefault(owner, Map.of()).getOrDefault(field, Map.of()).get(concrete);
+    }
+
+    private void remember(Pair pair, Verdict verdict) {
+        if (verdictCount.get() >= ENTRIES_MAX) {
+            return;
+        }
+        Verdict earlier =
+                verdicts.computeIfAbsent(pair.owner(), first -> new ConcurrentHashMap<>())
+                        .computeIfAbsent(pair.field(), first -> new ConcurrentHashMap<>())
+                        .put(pair.concrete(), verdict);
+        if (earlier == null) {
+            verdictCount.incrementAndGet();
+        }
+    }
+
+    /** Returns the innermost level at which a bean is being written, or null at the top. */
+    private static @Nullable JsonStreamContext beanAround(@Nullable JsonStreamContext place) {
+        for (JsonStreamContext level = place; level != null; level = level.getParent()) {
+            Object value = level.inObject() ? level.getCurrentValue() : null;
+            if (value != null && IDS.get(value.getClass()).isBean) {
+                return level;
+            }
+        }
+        return null;
+    }
+
+    private static Object ownerAt(@Nullable JsonStreamContext bean) {
+        if (bean == null) {
+            return TOP;
+        }
+        ClassId type = IDS.get(bean.getCurrentValue().getClass());
+        if (!type.isGeneric) {
+            return type;
+        }
+        JsonStreamContext outer = beanAround(bean.getParent());
+        return new Pair(ownerAt(outer), fieldAt(outer), type);
+    }
+
+    private static String fieldAt(@Nullable JsonStreamContext bean) {
+        return bean == null ? "" : Objects.requireNonNullElse(bean.getCurrentName(), "");
     }
 
     /** Collects the pairs of one value that are not known to be readable. */
     final class OpenPairs implements BiConsumer<Class<?>, JsonStreamContext> {
 
-        private final Map<Pair, Class<?>> open = new HashMap<>();
+        private Map<Pair, Class<?>> open = Map.of();
         private boolean isWriteOnly;
         private boolean hasNew;
 
         @Override
         public void accept(Class<?> concrete, JsonStreamContext place) {
-            Pair pair = pairOf(concrete, place);
-            Verdict verdict = verdicts.get(pair);
+            JsonStreamContext bean = beanAround(place);
+            Object owner = ownerAt(bean);
+            Verdict verdict = verdictOn(owner, fieldAt(bean), IDS.get(concrete));
             if (verdict == null || verdict == Verdict.DOUBTFUL) {
-                open.put(pair, concrete);
+                open = open.isEmpty() ? new HashMap<>() : open;
+                open.put(new Pair(owner, fieldAt(bean), IDS.get(concrete)), concrete);
             }
             hasNew |= verdict == null;
             isWriteOnly |= verdict == Verdict.WRITE_ONLY;
@@ -110,7 +159,7 @@ final class JacksonVerdicts {
             open.forEach(
                     (pair, concrete) -> {
                         if (which.test(concrete)) {
-                            remember(verdicts, pair, verdict);
+                            remember(pair, verdict);
                         }
                     });
         }

@@ -6,8 +6,9 @@ import com.fasterxml.jackson.core.SerializableString;
 import com.fasterxml.jackson.core.TreeNode;
 import com.fasterxml.jackson.core.util.JsonGeneratorDelegate;
 import com.fasterxml.jackson.databind.ObjectWriter;
-import java.io.ByteArrayOutputStream;
+import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -25,15 +26,15 @@ final class JacksonWatcher extends JsonGeneratorDelegate {
         this.listener = listener;
     }
 
-    static byte[] write(
+    static Buffer write(
             ObjectWriter writer, Object value, BiConsumer<Class<?>, JsonStreamContext> listener)
             throws IOException {
-        var json = new ByteArrayOutputStream();
+        var json = new BufferOutput();
         try (var watcher = new JacksonWatcher(writer.createGenerator(json), listener)) {
             listener.accept(value.getClass(), watcher.getOutputContext());
             writer.writeValue(watcher, value);
         }
-        return json.toByteArray();
+        return json.written();
     }
 
     /** Whether the fields of this class's objects are declared, unlike those of a map or a tree. */
@@ -71,5 +72,26 @@ final class JacksonWatcher extends JsonGeneratorDelegate {
     public void writeString(SerializableString text) throws IOException {
         listener.accept(String.class, getOutputContext());
         super.writeString(text);
+    }
+
+    /** The generator has a buffer of its own, so it writes a small value all at once. */
+    private static final class BufferOutput extends OutputStream {
+        private @Nullable Buffer buffer;
+
+        @Override
+        public void write(int value) {
+            write(new byte[] {(byte) value}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) {
+            buffer =
+                    (buffer == null ? Buffer.buffer(length) : buffer)
+                            .appendBytes(bytes, offset, length);
+        }
+
+        Buffer written() {
+            return buffer == null ? Buffer.buffer() : buffer;
+        }
     }
 }
