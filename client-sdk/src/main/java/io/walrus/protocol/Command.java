@@ -1,6 +1,7 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.wire.EncodedEntries;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -29,11 +30,7 @@ public sealed interface Command extends Request {
 
     /** Returns the total size of the entries, in bytes. */
     default long entryBytes() {
-        long bytes = 0;
-        for (Buffer entry : entries()) {
-            bytes += entry.length();
-        }
-        return bytes;
+        return EncodedEntries.bytesOf(entries());
     }
 
     /** Returns how long the server may wait for an entry before it replies, in milliseconds. */

@@ -105,7 +105,7 @@ public final class CommandWriter {
     public static long bodyBytesMax(Command command) {
         Fields fields = Fields.of(command);
         if (!fields.isEmpty()) {
-            return fields.prefix().length() + bodyBytesMax(Fields.NONE.on(command));
+            return fields.prefixLength() + bodyBytesMax(Fields.NONE.on(command));
         }
         if (command instanceof Command.Put || command instanceof Command.Append) {
             String topic = ((Command.OnTopic) command).topic();

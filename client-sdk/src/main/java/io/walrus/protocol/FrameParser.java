@@ -51,6 +51,9 @@ public final class FrameParser {
     // grows.
     private static final int TIMES_OF_WHAT_CAME = 4;
 
+    /** The same for replies, of which a connection awaits few, and which are often large. */
+    private static final int TIMES_FOR_REPLIES = 64;
+
     private final boolean hasMargin;
     private int frameBytesMax;
     private int recordBytesMax;
@@ -203,7 +206,8 @@ public final class FrameParser {
     private void keep(Buffer read, int at, int end) {
         int held = end - at;
         long announced = held < LENGTH_BYTES ? LENGTH_BYTES : LENGTH_BYTES + bodyBytes(read, at);
-        long vouchedFor = Math.max(FIRST_BYTES_MAX, (long) TIMES_OF_WHAT_CAME * held);
+        long times = hasMargin ? TIMES_OF_WHAT_CAME : TIMES_FOR_REPLIES;
+        long vouchedFor = Math.max(FIRST_BYTES_MAX, times * held);
         pending = Buffer.buffer(Math.max(held, (int) Math.min(announced, vouchedFor)));
         pending.appendBuffer(read, at, held);
     }

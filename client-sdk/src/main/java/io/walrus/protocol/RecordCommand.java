@@ -34,7 +34,7 @@ public sealed interface RecordCommand extends Command.OnRecords {
             Range.sequence(sequence);
             entries = List.copyOf(entries);
             Range.records(entries.size());
-            entries.forEach(entry -> RecordFormat.decode(entry, RecordFormat.HEADERS_MAX));
+            RecordFormat.check(entries);
         }
 
         @Override

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.List;
 
 /**
  * The encoding of a {@link TopicRecord}, which is the same on the wire and on disk.
@@ -46,6 +47,7 @@ public final class RecordFormat {
     public static final int HEADERS_MAX = 1 << 19;
 
     private static final int ALL_FLAGS = 31;
+    private static final int VARINT_BYTES_MAX = 5;
 
     private RecordFormat() {}
 
@@ -53,10 +55,12 @@ public final class RecordFormat {
     public static Buffer encode(TopicRecord record) {
         Buffer key = record.key();
         Buffer value = record.value();
+        int timeBytes = Integer.bitCount(flagsOf(record) & (TIMESTAMP | NOT_BEFORE)) * Long.BYTES;
         Buffer out =
                 Buffer.buffer(
-                        32
-                                + (key == null ? 0 : key.length())
+                        1
+                                + timeBytes
+                                + (key == null ? 0 : VARINT_BYTES_MAX + key.length())
                                 + (value == null ? 0 : value.length()));
         out.appendByte((byte) flagsOf(record));
         if (record.timestampMillis() != TopicRecord.NO_TIME) {
@@ -91,22 +95,39 @@ public final class RecordFormat {
         long timestamp = (flags & TIMESTAMP) == 0 ? TopicRecord.NO_TIME : in.time();
         long notBefore = (flags & NOT_BEFORE) == 0 ? TopicRecord.NO_TIME : in.time();
         Buffer key = (flags & KEY) == 0 ? null : in.bytes(in.varint());
-        var headers = new ArrayList<Header>();
-        int count = (flags & HEADERS) == 0 ? 0 : in.varint();
-        if (count > headersMax) {
-            throw malformed("expected at most " + headersMax + " headers, found " + count);
-        }
+        int count = in.headerCount(flags, headersMax);
+        List<Header> headers = count == 0 ? List.of() : new ArrayList<>();
         for (int left = count; left > 0; left--) {
             String name = in.bytes(in.varint()).toString(StandardCharsets.UTF_8);
             int length = in.varint();
             headers.add(new Header(name, length == 0 ? null : in.bytes(length - 1)));
         }
-        Buffer value = in.bytes(encoded.length() - in.at);
-        if ((flags & NULL_VALUE) != 0 && value.length() > 0) {
-            throw malformed("its value is flagged as null, but has " + value.length() + " bytes");
+        int valueBytes = in.valueBytes(flags);
+        Buffer value = (flags & NULL_VALUE) == 0 ? in.bytes(valueBytes) : null;
+        return new TopicRecord(key, headers, timestamp, notBefore, value);
+    }
+
+    /** Throws where {@link #decode} would, or if there are too many headers, but builds nothing. */
+    static void check(List<Buffer> records) {
+        for (int i = 0; i < records.size(); i++) {
+            check(records.get(i));
         }
-        return new TopicRecord(
-                key, headers, timestamp, notBefore, (flags & NULL_VALUE) == 0 ? value : null);
+    }
+
+    private static void check(Buffer encoded) {
+        var in = new Reader(encoded);
+        int flags = in.flags();
+        for (int left = Integer.bitCount(flags & (TIMESTAMP | NOT_BEFORE)); left > 0; left--) {
+            in.time();
+        }
+        if ((flags & KEY) != 0) {
+            in.skip(in.varint());
+        }
+        for (int left = in.headerCount(flags, HEADERS_MAX); left > 0; left--) {
+            in.skip(in.varint());
+            in.skip(Math.max(0, in.varint() - 1));
+        }
+        in.valueBytes(flags);
     }
 
     /**
@@ -235,6 +256,22 @@ public final class RecordFormat {
                 }
             }
             throw malformed("the length before byte " + at + " is not below 2^31");
+        }
+
+        int headerCount(int flags, int countMax) {
+            int count = (flags & HEADERS) == 0 ? 0 : varint();
+            if (count > countMax) {
+                throw malformed("expected at most " + countMax + " headers, found " + count);
+            }
+            return count;
+        }
+
+        int valueBytes(int flags) {
+            int length = encoded.length() - at;
+            if ((flags & NULL_VALUE) != 0 && length > 0) {
+                throw malformed("its value is flagged as null, but has " + length + " bytes");
+            }
+            return length;
         }
 
         Buffer bytes(int length) {

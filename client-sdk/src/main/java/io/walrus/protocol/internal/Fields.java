@@ -9,7 +9,6 @@ import io.walrus.protocol.ReplyWriter;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.Verb;
 import java.nio.charset.StandardCharsets;
-import java.util.HashSet;
 import java.util.Optional;
 
 /**
@@ -111,6 +110,15 @@ public final class Fields {
         return valueIn(sent, field);
     }
 
+    /** Like {@link #get}, without allocating anything. */
+    public long numberOr(Field<Long> field, long absent) {
+        int start = valueStart(sent, field.name());
+        int end = start < 0 ? start : endOf(sent, start);
+        return start < 0 || sent.startsWith(ASKED, start)
+                ? absent
+                : Long.parseLong(sent, start, end, 10);
+    }
+
     /** Returns the name of a field that a client may not send, if the request has one. */
     public Optional<String> firstOfNodes() {
         int at = sent.indexOf("," + Field.OF_NODES);
@@ -152,6 +160,11 @@ public final class Fields {
         return prefixOf(sent);
     }
 
+    /** Returns the length of {@link #prefix}, without building it. */
+    public int prefixLength() {
+        return isEmpty() ? 0 : PREFIX.length() + sent.length() + 1;
+    }
+
     /** Appends the frame of the reply to this request. */
     public void writeReply(Buffer out, Reply reply) {
         String fields = answers;
@@ -185,7 +198,9 @@ public final class Fields {
     private synchronized int readAnswers(Buffer bytes, int start, int end) {
         answers = "";
         int first = start + PREFIX.length() + 1;
-        if (first > end || !ascii(bytes, start, first).equals(PREFIX + " ")) {
+        if (first > end
+                || bytes.getByte(start) != PREFIX.charAt(0)
+                || !ascii(bytes, start, first).equals(PREFIX + " ")) {
             return start;
         }
         int stop = first;
@@ -203,13 +218,16 @@ public final class Fields {
                             .formatted(LENGTH_MAX, end - start));
         }
         String list = ascii(bytes, start, end);
-        if (!list.chars().allMatch(letter -> letter > ' ' && letter <= '~')) {
-            throw new IllegalArgumentException("fields must consist of visible ASCII characters");
+        for (int at = 0; at < list.length(); at++) {
+            if (list.charAt(at) <= ' ' || list.charAt(at) > '~') {
+                throw new IllegalArgumentException(
+                        "fields must consist of visible ASCII characters");
+            }
         }
-        String[] fields = list.split(",", -1);
-        checkCount(fields.length);
-        var names = new HashSet<String>();
-        for (String field : fields) {
+        String all = "," + list;
+        checkCount(countIn(all));
+        for (int at = 0; at < all.length(); at = endOf(all, at + 1)) {
+            String field = all.substring(at + 1, endOf(all, at + 1));
             int equals = field.indexOf('=');
             String name = field.substring(0, Math.max(0, equals));
             if (!Field.isName(name)) {
@@ -217,7 +235,7 @@ public final class Fields {
                         "expected name=value with a name of up to %s lower-case letters, digits, '_' and '.', got '%.40s'"
                                 .formatted(Field.NAME_LENGTH_MAX, field));
             }
-            if (!names.add(name)) {
+            if (valueStart(all, name) <= at) {
                 throw new IllegalArgumentException("the field " + name + " occurs twice");
             }
             String value = field.substring(equals + 1);
@@ -226,7 +244,15 @@ public final class Fields {
                 KnownFields.named(name).ifPresent(known -> known.read(value));
             }
         }
-        return "," + list;
+        return all;
+    }
+
+    private static int countIn(String fields) {
+        int count = 0;
+        for (int at = fields.indexOf(','); at >= 0; at = fields.indexOf(',', at + 1)) {
+            count++;
+        }
+        return count;
     }
 
     private static void checkCount(long count) {
@@ -246,11 +272,14 @@ public final class Fields {
 
     private static String put(String fields, String name, String value) {
         checkLength(name, value);
-        String key = "," + name + "=";
+        int start = valueStart(fields, name);
         String others =
-                textIn(fields, name).map(old -> fields.replace(key + old, "")).orElse(fields);
-        checkCount(others.chars().filter(letter -> letter == ',').count() + 1);
-        return others + key + value;
+                start < 0
+                        ? fields
+                        : fields.substring(0, start - name.length() - 2)
+                                + fields.substring(endOf(fields, start));
+        checkCount(countIn(others) + 1);
+        return others + "," + name + "=" + value;
     }
 
     private static <T> Optional<T> valueIn(String fields, Field<T> field) {
@@ -258,13 +287,26 @@ public final class Fields {
     }
 
     private static Optional<String> textIn(String fields, String name) {
-        int at = fields.isEmpty() ? -1 : fields.indexOf("," + name + "=");
-        if (at < 0) {
-            return Optional.empty();
+        int start = valueStart(fields, name);
+        return start < 0
+                ? Optional.empty()
+                : Optional.of(fields.substring(start, endOf(fields, start)));
+    }
+
+    /** Returns the position of the first value with this name, or -1. */
+    private static int valueStart(String fields, String name) {
+        for (int at = fields.indexOf(','); at >= 0; at = fields.indexOf(',', at + 1)) {
+            int equals = at + 1 + name.length();
+            if (fields.startsWith(name, at + 1) && fields.startsWith("=", equals)) {
+                return equals + 1;
+            }
         }
-        int start = at + name.length() + 2;
-        int end = fields.indexOf(',', start);
-        return Optional.of(fields.substring(start, end < 0 ? fields.length() : end));
+        return -1;
+    }
+
+    private static int endOf(String fields, int from) {
+        int end = fields.indexOf(',', from);
+        return end < 0 ? fields.length() : end;
     }
 
     private static String prefixOf(String fields) {
