@@ -14,7 +14,6 @@ import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
-import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -55,7 +54,7 @@ final class IdempotentAppends {
     private volatile boolean closed;
 
     /** Answers for callers on other contexts; touched on the client's event loop only. */
-    private Map<Context, List<Runnable>> byContext = new IdentityHashMap<>();
+    private Map<Context, List<PendingAppend>> byContext = new IdentityHashMap<>();
 
     IdempotentAppends(
             Vertx vertx,
@@ -142,7 +141,7 @@ final class IdempotentAppends {
             leave(bytes);
             return Future.failedFuture(WalrusClientException.closed());
         }
-        String partition = TopicName.hasPartition(topic) ? Partition.of(topic).storedName() : topic;
+        String partition = topic.endsWith("@0") ? Partition.of(topic).storedName() : topic;
         if (append.isConditionalOnKey()) {
             append.lane = lanes.enter(partition);
         }
@@ -182,37 +181,38 @@ final class IdempotentAppends {
     }
 
     void succeed(PendingAppend append, Place place) {
-        if (append.settle()) {
-            answer(append, () -> append.promise.complete(place));
+        if (append.settle(place, null)) {
+            answer(append);
         }
     }
 
     void fail(PendingAppend append, WalrusClientException failure) {
-        if (append.settle()) {
-            answer(append, () -> append.promise.fail(failure));
+        if (append.settle(null, failure)) {
+            answer(append);
         }
     }
 
     /** To each other context all that one turn brought goes in one hop. */
-    private void answer(PendingAppend append, Runnable answer) {
+    private void answer(PendingAppend append) {
         if (append.lane != null) {
             lanes.leave(append.lane);
         }
         if (append.caller == eventLoop) {
-            answer.run();
+            append.answer();
         } else {
             if (byContext.isEmpty()) {
                 eventLoop.runOnContext(turn -> hop());
             }
-            byContext.computeIfAbsent(append.caller, context -> new ArrayList<>()).add(answer);
+            byContext.computeIfAbsent(append.caller, context -> new ArrayList<>()).add(append);
         }
         leave(append.bytes);
     }
 
     private void hop() {
-        Map<Context, List<Runnable>> answers = byContext;
+        Map<Context, List<PendingAppend>> answers = byContext;
         byContext = new IdentityHashMap<>();
-        answers.forEach((context, all) -> Contexts.post(context, () -> all.forEach(Runnable::run)));
+        answers.forEach(
+                (context, all) -> Contexts.post(context, () -> all.forEach(PendingAppend::answer)));
     }
 
     void runOnEventLoop(Runnable work) {

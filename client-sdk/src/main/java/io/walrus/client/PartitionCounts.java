@@ -4,7 +4,6 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.walrus.internal.report.GrowthReport;
 import io.walrus.protocol.ErrorCode;
-import io.walrus.protocol.Partitioner;
 import io.walrus.report.ReportJson;
 import io.walrus.report.TopicState;
 import java.util.Map;
@@ -32,12 +31,15 @@ final class PartitionCounts {
     private static final int TOPICS_MAX = 10_000;
 
     /**
-     * @param sticky places the topic's records that have no key
      * @param layout what operations on a key have last learned, which may be outdated
      */
-    record Known(int count, long sinceNanos, Partitioner sticky, @Nullable TopicLayout layout) {
+    record Known(PartitionTargets targets, long sinceNanos, @Nullable TopicLayout layout) {
+        int count() {
+            return targets.count;
+        }
+
         private Known with(@Nullable TopicLayout other) {
-            return new Known(count, sinceNanos, sticky, other);
+            return new Known(targets, sinceNanos, other);
         }
     }
 
@@ -151,9 +153,10 @@ final class PartitionCounts {
                 topic,
                 (name, old) ->
                         new Known(
-                                count,
+                                old != null && old.count() == count
+                                        ? old.targets()
+                                        : new PartitionTargets(topic, count),
                                 nanoClock.getAsLong(),
-                                old == null ? new Partitioner() : old.sticky(),
                                 old == null ? null : old.layout()));
     }
 
@@ -173,7 +176,7 @@ final class PartitionCounts {
     }
 
     /** The next topic with this name may have fewer partitions. */
-    void forgetIfDeleted(String topic, Throwable failure) {
+    void forgetIfDeleted(String topic, @Nullable Throwable failure) {
         if (WalrusClientException.hasCode(failure, ErrorCode.NO_TOPIC)) {
             forget(topic);
         }

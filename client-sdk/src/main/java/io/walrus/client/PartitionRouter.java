@@ -196,6 +196,7 @@ final class PartitionRouter {
         }
         return sent.transform(
                 answer -> {
+                    counts.forgetIfDeleted(route.topic, answer.cause());
                     Future<T> outcome =
                             counts.learnFrom(route.topic, answer.cause())
                                     ? holdRefused(route, call)

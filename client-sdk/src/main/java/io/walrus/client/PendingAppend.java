@@ -27,6 +27,12 @@ final class PendingAppend {
     final int routedBy;
 
     final List<Buffer> entries;
+
+    /** The name under which it can share a request with others, or null if it cannot. */
+    private final @Nullable String joinedTopic;
+
+    private final boolean hasRecords;
+    private final boolean isConditional;
     final long bytes;
     final long calledNanos;
     long deadlineNanos;
@@ -51,6 +57,8 @@ final class PendingAppend {
     private Numbers sent;
     private boolean isOutcomeUnknown;
     private boolean isSettled;
+    private @Nullable Place place;
+    private @Nullable WalrusClientException failure;
     private boolean isResumed;
 
     PendingAppend(
@@ -62,6 +70,9 @@ final class PendingAppend {
         this.plain = (Command.OnTopic) plain.unpinned();
         this.routedBy = PartitionFence.of(Fields.of(plain));
         this.entries = plain.entries();
+        this.isConditional = this.plain instanceof RecordCommand.Conditional;
+        this.hasRecords = isConditional || this.plain instanceof RecordCommand.Append;
+        this.joinedTopic = entries.size() == 1 && !isConditional ? plain.topic() : null;
         this.bytes = bytes;
         this.calledNanos = calledNanos;
         this.deadlineNanos = calledNanos + timeoutNanos;
@@ -129,21 +140,18 @@ final class PendingAppend {
 
     /** Whether both are single entries that one request can carry. */
     boolean canJoin(PendingAppend next) {
-        return entries.size() == 1
-                && next.entries.size() == 1
-                && !isConditional()
-                && !next.isConditional()
-                && hasRecords() == next.hasRecords()
-                && routedBy == next.routedBy
-                && plain.topic().equals(next.plain.topic());
+        return joinedTopic != null
+                && joinedTopic.equals(next.joinedTopic)
+                && hasRecords == next.hasRecords
+                && routedBy == next.routedBy;
     }
 
     boolean hasRecords() {
-        return plain instanceof RecordCommand.Append || isConditional();
+        return hasRecords;
     }
 
     boolean isConditional() {
-        return plain instanceof RecordCommand.Conditional;
+        return isConditional;
     }
 
     /** Whether it has a condition on a key. Its place then has a topic offset. */
@@ -171,11 +179,20 @@ final class PendingAppend {
         sent = null;
     }
 
-    /** True the first time. */
-    boolean settle() {
-        boolean isFirst = !isSettled;
+    /** Records the outcome and returns true, unless it already has one. */
+    boolean settle(@Nullable Place stored, @Nullable WalrusClientException failed) {
+        if (isSettled) {
+            return false;
+        }
         isSettled = true;
-        return isFirst;
+        place = stored;
+        failure = failed;
+        return true;
+    }
+
+    /** Passes the outcome to the caller, on its context. */
+    void answer() {
+        promise.complete(place, failure);
     }
 
     boolean isSettled() {

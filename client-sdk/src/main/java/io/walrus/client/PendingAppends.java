@@ -1,6 +1,8 @@
 package io.walrus.client;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
@@ -15,12 +17,15 @@ import java.util.stream.Stream;
  */
 final class PendingAppends {
 
-    private final NavigableMap<Long, PendingAppend> waiting = new TreeMap<>();
+    /** Those that have never been sent. They are later than all others. */
+    private final Deque<PendingAppend> unsent = new ArrayDeque<>();
 
     /** Those that wait after a failed try; only these may have been stored. */
     private final NavigableMap<Long, PendingAppend> waitingAgain = new TreeMap<>();
 
-    private final NavigableMap<Long, PendingAppend> sent = new TreeMap<>();
+    /** Replies come in this order too, unless an append was parked. */
+    private final Deque<PendingAppend> sent = new ArrayDeque<>();
+
     private final NavigableMap<Long, PendingAppend> parked = new TreeMap<>();
     private long nextNumber;
     private long storedNumber = -1;
@@ -28,15 +33,19 @@ final class PendingAppends {
 
     void add(PendingAppend append) {
         append.number = nextNumber++;
-        waiting.put(append.number, append);
+        if (append.isResumed()) {
+            putBack(append);
+        } else {
+            unsent.add(append);
+        }
     }
 
     boolean isEmpty() {
-        return waiting.isEmpty() && sent.isEmpty() && parked.isEmpty();
+        return !isAnyWaiting() && sent.isEmpty() && parked.isEmpty();
     }
 
     boolean isAnyWaiting() {
-        return !waiting.isEmpty();
+        return !unsent.isEmpty() || !waitingAgain.isEmpty();
     }
 
     boolean isAnySent() {
@@ -52,11 +61,11 @@ final class PendingAppends {
     }
 
     List<PendingAppend> waiting() {
-        return List.copyOf(waiting.values());
+        return Stream.concat(waitingAgain.values().stream(), unsent.stream()).toList();
     }
 
     PendingAppend firstWaiting() {
-        return waiting.firstEntry().getValue();
+        return waitingAgain.isEmpty() ? unsent.getFirst() : waitingAgain.firstEntry().getValue();
     }
 
     /** Those that wait, and may have been stored by an earlier try. */
@@ -75,27 +84,40 @@ final class PendingAppends {
 
     /** Those that were not stored although a later one was. */
     List<PendingAppend> overtaken() {
-        if (waiting.isEmpty() || storedNumber <= waiting.firstKey()) {
+        if (waitingAgain.isEmpty() || storedNumber <= waitingAgain.firstKey()) {
             return List.of();
         }
-        return waiting.headMap(storedNumber).values().stream()
+        return waitingAgain.headMap(storedNumber).values().stream()
                 .filter(append -> !append.isOutcomeUnknown())
                 .toList();
     }
 
     /** Whether one that was called later than the first waiting one is in flight. */
     boolean isLaterOneSent() {
-        return !sent.isEmpty() && waiting.firstKey() < sent.lastKey();
+        return !sent.isEmpty() && firstWaiting().number < sent.getLast().number;
     }
 
     void send(PendingAppend append) {
         removeWaiting(append);
-        sent.put(append.number, append);
+        if (sent.isEmpty() || sent.getLast().number < append.number) {
+            sent.add(append);
+        } else {
+            insertSent(append);
+        }
         conditionalSentCount += append.isConditional() ? 1 : 0;
     }
 
+    private void insertSent(PendingAppend append) {
+        var later = new ArrayDeque<PendingAppend>();
+        while (!sent.isEmpty() && sent.getLast().number > append.number) {
+            later.addFirst(sent.removeLast());
+        }
+        sent.add(append);
+        sent.addAll(later);
+    }
+
     void answered(PendingAppend append) {
-        sent.remove(append.number);
+        sent.remove(append);
         conditionalSentCount -= append.isConditional() ? 1 : 0;
     }
 
@@ -104,7 +126,6 @@ final class PendingAppends {
     }
 
     void putBack(PendingAppend append) {
-        waiting.put(append.number, append);
         waitingAgain.put(append.number, append);
     }
 
@@ -114,7 +135,6 @@ final class PendingAppends {
     }
 
     void unpark() {
-        waiting.putAll(parked);
         waitingAgain.putAll(parked);
         parked.clear();
     }
@@ -126,13 +146,16 @@ final class PendingAppends {
     }
 
     private void removeWaiting(PendingAppend append) {
-        waiting.remove(append.number);
-        waitingAgain.remove(append.number);
+        if (!unsent.isEmpty() && unsent.getFirst().number <= append.number) {
+            unsent.remove(append);
+        } else {
+            waitingAgain.remove(append.number);
+        }
     }
 
     /** The one that times out first, approximately; null: there is none. */
     PendingAppend firstDue() {
-        for (PendingAppend append : sent.values()) {
+        for (PendingAppend append : sent) {
             if (!append.isSettled()) {
                 return append;
             }
@@ -140,15 +163,15 @@ final class PendingAppends {
         if (!parked.isEmpty()) {
             return parked.firstEntry().getValue();
         }
-        return waiting.isEmpty() ? null : waiting.firstEntry().getValue();
+        return isAnyWaiting() ? firstWaiting() : null;
     }
 
     List<PendingAppend> sentAndDue(long nowNanos) {
-        return sent.values().stream().filter(append -> append.isDue(nowNanos)).toList();
+        return sent.stream().filter(append -> append.isDue(nowNanos)).toList();
     }
 
     List<PendingAppend> unsentAndDue(long nowNanos) {
-        var due = new ArrayList<>(waiting.values());
+        var due = new ArrayList<>(waiting());
         due.addAll(parked.values());
         due.removeIf(append -> !append.isDue(nowNanos));
         return due;

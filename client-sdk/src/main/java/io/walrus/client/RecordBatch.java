@@ -2,31 +2,39 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.PartitionTargets.Target;
 import io.walrus.client.common.Contexts;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
-import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicRecord;
-import io.walrus.protocol.internal.PartitionFence;
+import io.walrus.protocol.internal.Fields;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The records of one append, and the requests that store them in their partitions. */
 final class RecordBatch {
 
+    private static final Comparator<Target> BY_INDEX =
+            Comparator.comparingInt(target -> target.partition().index());
+
+    private static final String NO_RECORDS =
+            "this node does not support records; upgrade every node, or append at most 2,000 values without keys, headers, times or nulls, and without a tracingPolicy, which adds headers";
+
     private final String topic;
     private final List<TopicRecord> records;
+    private final long bytes;
     private final Function<Command.OnTopic, Future<Place>> send;
 
     /** The records that {@link #appendSplit} has stored, which a repetition leaves out. */
@@ -47,6 +55,11 @@ final class RecordBatch {
         this.topic = topic;
         this.records = List.copyOf(records);
         this.send = send;
+        long sum = 0;
+        for (int i = 0; i < this.records.size(); i++) {
+            sum += bytesOf(this.records.get(i));
+        }
+        this.bytes = sum;
     }
 
     /** Returns the approximate size of a record, in bytes. For a plain one, it is exact. */
@@ -62,10 +75,6 @@ final class RecordBatch {
     }
 
     long bytes() {
-        long bytes = 0;
-        for (TopicRecord record : records) {
-            bytes += bytesOf(record);
-        }
         return bytes;
     }
 
@@ -74,19 +83,43 @@ final class RecordBatch {
         if (places != null && Arrays.stream(places).anyMatch(Objects::nonNull)) {
             // The topic was recreated with one partition while the other records were being routed
             // again.
-            return appendSplit(new PartitionCounts.Known(1, 0, new Partitioner(), null), true);
+            return appendSplit(new PartitionTargets(topic, 1), true);
         }
-        return append(topic, records, 0)
-                .map(first -> new Consecutive(Partition.of(topic), first, records.size()));
+        return append(
+                topic,
+                records,
+                Fields.NONE,
+                first -> new Consecutive(Partition.of(topic), first, records.size()));
+    }
+
+    /**
+     * Appends the only record.
+     *
+     * @param targets null to use the name as it was given
+     */
+    Future<RecordPlace> appendOnly(@Nullable PartitionTargets targets, boolean isChecked) {
+        if (targets == null) {
+            return append(
+                    topic,
+                    records,
+                    Fields.NONE,
+                    place -> new RecordPlace(Partition.of(topic), place));
+        }
+        Target target = targets.of(KeyedEntry.keyOf(records.get(0)), bytes);
+        return append(
+                target.name(),
+                records,
+                isChecked ? targets.fence : Fields.NONE,
+                place -> new RecordPlace(target.partition(), place));
     }
 
     /** Appends all records if the partition ends at this offset, and returns its new end. */
     Future<Long> appendIfAt(long expectedOffset) {
-        List<Buffer> entries = records.stream().map(RecordFormat::encode).toList();
+        List<Buffer> entries = entriesOf(records, RecordFormat::encode);
         return sendOrExplain(
-                        new RecordCommand.AppendIf(topic, 0, 0, 0, expectedOffset, entries),
-                        "a node runs an earlier release, which does not support conditional appends; nothing was stored, upgrade every node")
-                .map(expectedOffset + entries.size());
+                new RecordCommand.AppendIf(topic, 0, 0, 0, expectedOffset, entries),
+                "a node runs an earlier release, which does not support conditional appends; nothing was stored, upgrade every node",
+                first -> expectedOffset + entries.size());
     }
 
     /**
@@ -95,12 +128,12 @@ final class RecordBatch {
      * @param partitions the number by which the partition was chosen, or 0 if the caller named it
      */
     Future<Long> appendIfUnchanged(String partition, int partitions, long sinceOffset) {
-        List<Buffer> entries = records.stream().map(RecordFormat::encode).toList();
+        List<Buffer> entries = entriesOf(records, RecordFormat::encode);
         return sendOrExplain(
-                        new RecordCommand.AppendIfUnchanged(
-                                partition, 0, 0, 0, partitions, sinceOffset, entries),
-                        "a node runs an earlier release, which does not support conditions on a key; nothing was stored, upgrade every node")
-                .map(first -> first.offset() + entries.size());
+                new RecordCommand.AppendIfUnchanged(
+                        partition, 0, 0, 0, partitions, sinceOffset, entries),
+                "a node runs an earlier release, which does not support conditions on a key; nothing was stored, upgrade every node",
+                first -> first.offset() + entries.size());
     }
 
     /**
@@ -109,20 +142,13 @@ final class RecordBatch {
      *
      * @param isChecked whether the leaders should check that number
      */
-    Future<List<RecordPlace>> appendSplit(PartitionCounts.Known known, boolean isChecked) {
+    Future<List<RecordPlace>> appendSplit(PartitionTargets targets, boolean isChecked) {
         @Nullable RecordPlace[] stored = places == null ? new RecordPlace[records.size()] : places;
         places = stored;
-        int routedBy = isChecked ? known.count() : 0;
+        Fields fence = isChecked ? targets.fence : Fields.NONE;
         var parts = new ArrayList<Future<?>>();
-        split(known, stored)
-                .forEach(
-                        (index, some) ->
-                                parts.add(
-                                        appendPart(
-                                                new Partition(topic, index),
-                                                some,
-                                                routedBy,
-                                                stored)));
+        split(targets, stored)
+                .forEach((target, some) -> parts.add(appendPart(target, some, fence, stored)));
         return Contexts.onCaller(
                 Future.join(parts)
                         .transform(
@@ -132,38 +158,35 @@ final class RecordBatch {
                                                 : Future.failedFuture(failureOf(parts, stored))));
     }
 
-    private Map<Integer, List<Integer>> split(
-            PartitionCounts.Known known, @Nullable RecordPlace[] stored) {
-        var indexes = new HashMap<Integer, List<Integer>>();
-        int withoutKey = -1;
+    private Map<Target, List<Integer>> split(
+            PartitionTargets targets, @Nullable RecordPlace[] stored) {
+        var indexes = new TreeMap<Target, List<Integer>>(BY_INDEX);
+        Target withoutKey = null;
         for (int i = 0; i < records.size(); i++) {
             if (stored[i] != null) {
                 continue;
             }
             Buffer key = KeyedEntry.keyOf(records.get(i));
-            if (key == null && withoutKey < 0) {
-                withoutKey = known.sticky().withoutKey(bytes(), known.count());
-            }
-            int partition = key == null ? withoutKey : Partitioner.ofKey(key, known.count());
-            indexes.computeIfAbsent(partition, first -> new ArrayList<>()).add(i);
+            Target target = key == null && withoutKey != null ? withoutKey : targets.of(key, bytes);
+            withoutKey = key == null ? target : withoutKey;
+            indexes.computeIfAbsent(target, first -> new ArrayList<>()).add(i);
         }
         return indexes;
     }
 
     private Future<?> appendPart(
-            Partition partition,
-            List<Integer> indexes,
-            int routedBy,
-            @Nullable RecordPlace[] stored) {
-        return append(partition.name(), indexes.stream().map(records::get).toList(), routedBy)
-                .map(
-                        first -> {
-                            var consecutive = new Consecutive(partition, first, indexes.size());
-                            for (int i = 0; i < indexes.size(); i++) {
-                                stored[indexes.get(i)] = consecutive.get(i);
-                            }
-                            return first;
-                        });
+            Target target, List<Integer> indexes, Fields fence, @Nullable RecordPlace[] stored) {
+        return append(
+                target.name(),
+                indexes.stream().map(records::get).toList(),
+                fence,
+                first -> {
+                    var consecutive = new Consecutive(target.partition(), first, indexes.size());
+                    for (int i = 0; i < indexes.size(); i++) {
+                        stored[indexes.get(i)] = consecutive.get(i);
+                    }
+                    return first;
+                });
     }
 
     /**
@@ -193,27 +216,36 @@ final class RecordBatch {
     }
 
     /** Plain records use the verb that nodes of every release know. */
-    private Future<Place> append(String name, List<TopicRecord> some, int routedBy) {
+    private <T> Future<T> append(
+            String name, List<TopicRecord> some, Fields fence, Function<Place, T> result) {
         boolean isPlain = some.size() <= Command.BATCH_ENTRIES_MAX;
         for (int i = 0; isPlain && i < some.size(); i++) {
             isPlain = some.get(i).isPlain();
         }
-        var entries = new ArrayList<Buffer>(some.size());
-        for (TopicRecord record : some) {
-            entries.add(isPlain ? record.payload() : RecordFormat.encode(record));
-        }
         if (isPlain) {
-            return send.apply(new Command.AppendBatch(name, entries));
+            return send.apply(new Command.AppendBatch(name, entriesOf(some, TopicRecord::payload)))
+                    .map(result);
         }
-        return sendOrExplain(
-                PartitionFence.on(new RecordCommand.Append(name, 0, 0, 0, entries), routedBy),
-                "this node does not support records; upgrade every node, or append at most 2,000 values without keys, headers, times or nulls, and without a tracingPolicy, which adds headers");
+        var append = new RecordCommand.Append(name, 0, 0, 0, entriesOf(some, RecordFormat::encode));
+        return sendOrExplain(fence.on(append), NO_RECORDS, result);
     }
 
-    private Future<Place> sendOrExplain(Command.OnTopic command, String ifUnsupported) {
+    private static List<Buffer> entriesOf(
+            List<TopicRecord> some, Function<TopicRecord, Buffer> encode) {
+        return some.size() == 1
+                ? List.of(encode.apply(some.get(0)))
+                : some.stream().map(encode).toList();
+    }
+
+    private <T> Future<T> sendOrExplain(
+            Command.OnTopic command, String ifUnsupported, Function<Place, T> result) {
         return send.apply(command)
-                .recover(
-                        failure -> Future.failedFuture(explained(command, failure, ifUnsupported)));
+                .transform(
+                        answer ->
+                                answer.succeeded()
+                                        ? Future.succeededFuture(result.apply(answer.result()))
+                                        : Future.failedFuture(
+                                                explained(command, answer.cause(), ifUnsupported)));
     }
 
     private static Throwable explained(Command command, Throwable failure, String ifUnsupported) {

@@ -13,7 +13,9 @@ import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.KnownFields;
 import io.walrus.protocol.internal.PartitionFence;
+import io.walrus.protocol.internal.SeparateOutcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -44,8 +46,13 @@ final class TopicProducer {
     /** Half of what a segment's writer remembers of a producer. */
     private static final int SENT_MAX = 4_096;
 
-    /** Single entries are compressed together up to this size. */
+    /** Single entries share a request up to this size. */
     private static final int JOINED_BYTES_MAX = 64 << 10;
+
+    private static final Reply.Err BEHIND_REFUSED =
+            new Reply.Err(
+                    ErrorCode.OUT_OF_ORDER,
+                    "an earlier append was refused, so this one was not stored");
 
     /** Time between two {@code FIND}s for an append whose node is unavailable. */
     private static final int FIND_AGAIN_MILLIS = 500;
@@ -145,9 +152,6 @@ final class TopicProducer {
     private void takeInbox() {
         for (PendingAppend append = inbox.poll(); append != null; append = inbox.poll()) {
             appends.add(append);
-            if (append.isResumed()) {
-                appends.putBack(append);
-            }
         }
     }
 
@@ -334,38 +338,58 @@ final class TopicProducer {
             }
             if (!isNumberingSupported) {
                 send(append, append.plain);
-            } else if (connection.compressedBytesMax() > 0) {
-                sendJoined(
-                        append, Math.min(sentMax - appends.sentCount(), Command.BATCH_ENTRIES_MAX));
             } else {
-                numbers.number(append, segment);
-                send(append, append.numbered(append.plain.topic()));
+                sendJoined(
+                        append,
+                        Math.min(sentMax - appends.sentCount(), SeparateOutcome.ENTRIES_MAX));
             }
         }
     }
 
     /**
-     * Sends waiting single entries in one request, so that they are compressed together. Each keeps
-     * its own number, under which it is resolved alone after a failure.
+     * Sends the waiting single entries in one request. Each keeps its own number, under which it is
+     * resolved alone after a failure.
      */
     private void sendJoined(PendingAppend first, int countMax) {
+        numbers.number(first, segment);
+        markSent(first);
+        List<PendingAppend> joined =
+                countMax > 1 && isNextJoinable(first) ? join(first, countMax) : List.of(first);
+        Command.OnTopic command = requestFor(joined);
+        connection.sendTry(command).onComplete(answer -> onAnswer(joined, command, answer));
+    }
+
+    private boolean isNextJoinable(PendingAppend first) {
+        return appends.isAnyWaiting() && first.canJoin(appends.firstWaiting());
+    }
+
+    private List<PendingAppend> join(PendingAppend first, int countMax) {
         var joined = new ArrayList<PendingAppend>();
-        var entries = new ArrayList<Buffer>();
-        long bytesLeft = Math.min(JOINED_BYTES_MAX, connection.compressedBytesMax());
-        PendingAppend next = first;
-        do {
+        joined.add(first);
+        // The feature level that checks the number of partitions also keeps outcomes separate.
+        long bytesLeft =
+                Math.min(JOINED_BYTES_MAX, connection.joinedBytesMax(isChecked)) - first.bytes;
+        while (joined.size() < countMax
+                && isNextJoinable(first)
+                && appends.firstWaiting().bytes <= bytesLeft) {
+            PendingAppend next = appends.firstWaiting();
             numbers.number(next, segment);
             markSent(next);
             joined.add(next);
-            entries.addAll(next.entries);
             bytesLeft -= next.bytes;
-            next = appends.isAnyWaiting() ? appends.firstWaiting() : null;
-        } while (next != null
-                && first.canJoin(next)
-                && next.bytes <= bytesLeft
-                && joined.size() < countMax);
-        Command.OnTopic command = first.numbered(first.plain.topic(), entries);
-        connection.sendTry(command).onComplete(answer -> onAnswer(joined, command, answer));
+        }
+        return joined;
+    }
+
+    private Command.OnTopic requestFor(List<PendingAppend> joined) {
+        PendingAppend first = joined.get(0);
+        if (joined.size() == 1) {
+            return first.numbered(first.plain.topic());
+        }
+        var entries = new ArrayList<Buffer>(joined.size());
+        joined.forEach(append -> entries.add(append.entries.get(0)));
+        Command.OnTopic request = first.numbered(first.plain.topic(), entries);
+        return isChecked ? Fields.of(request).askingFor(KnownFields.SEPARATE).on(request) : request;
     }
 
     private void markSent(PendingAppend append) {
@@ -418,19 +442,40 @@ final class TopicProducer {
     }
 
     private void onAnswer(List<PendingAppend> joined, Command command, AsyncResult<Reply> answer) {
+        Reply reply = answer.result();
+        SeparateOutcome outcome =
+                reply instanceof Reply.Err
+                        ? Fields.of(command).answerTo(KnownFields.SEPARATE).orElse(null)
+                        : null;
         for (int i = 0; i < joined.size(); i++) {
             PendingAppend append = joined.get(i);
             appends.answered(append);
             stalls.answered();
-            if (answer.succeeded() && answer.result() instanceof Reply.Place place) {
+            if (reply instanceof Reply.Place place) {
                 onStored(append, new Place(place.segment(), place.offset() + i));
-            } else if (answer.succeeded() && answer.result() instanceof Reply.Ok) {
+            } else if (reply instanceof Reply.Ok) {
                 onStored(append, null);
+            } else if (outcome != null && i < outcome.stored()) {
+                onStored(append, new Place(append.sent().segment(), outcome.offset() + i));
+            } else if (outcome != null && i - outcome.stored() >= outcome.failed()) {
+                onBehindFailed(append);
             } else {
-                onFailure(append, command, AppendFailures.of(command, answer));
+                onFailure(
+                        append,
+                        command,
+                        AppendFailures.of(joined.size() == 1 ? command : append.plain, answer));
             }
         }
         advance();
+    }
+
+    /** It shared a request with an earlier append that failed, and was not stored. */
+    private void onBehindFailed(PendingAppend append) {
+        append.notStored();
+        append.lastFailure = WalrusClientException.refused(append.plain, BEHIND_REFUSED);
+        if (!append.isSettled()) {
+            appends.putBack(append);
+        }
     }
 
     private void onStored(PendingAppend append, Place place) {

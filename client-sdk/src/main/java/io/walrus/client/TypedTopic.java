@@ -85,8 +85,13 @@ public final class TypedTopic<K, V> {
         if (key == null && value == null) {
             throw new IllegalArgumentException("a record needs a key or a value, got neither");
         }
-        return TopicRecord.of(value == null ? null : encode(values, value))
-                .withKey(key == null ? null : encodeKey(key));
+        Buffer encoded = value == null ? null : encode(values, value);
+        return new TopicRecord(
+                key == null ? null : encodeKey(key),
+                List.of(),
+                TopicRecord.NO_TIME,
+                TopicRecord.NO_TIME,
+                encoded);
     }
 
     /**

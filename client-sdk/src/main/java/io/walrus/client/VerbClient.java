@@ -15,7 +15,6 @@ import io.walrus.internal.RunningStreams;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Partition;
-import io.walrus.protocol.Partitioner;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.PlacedRead;
 import io.walrus.protocol.RecordCommand;
@@ -254,15 +253,8 @@ final class VerbClient implements WalrusClient {
 
     private Future<Void> putSplit(Command.Put put, PartitionCounts.Known known, long calledNanos) {
         Buffer key = KeyedEntry.keyOf(TopicRecord.of(put.payload()));
-        int index =
-                key == null
-                        ? known.sticky().withoutKey(put.payload().length(), known.count())
-                        : Partitioner.ofKey(key, known.count());
-        return watched(
-                put.topic(),
-                put(
-                        new Command.Put(new Partition(put.topic(), index).name(), put.payload()),
-                        calledNanos));
+        String partition = known.targets().of(key, put.payload().length()).name();
+        return put(new Command.Put(partition, put.payload()), calledNanos);
     }
 
     private Future<Void> put(Command.Put put, long calledNanos) {
@@ -388,12 +380,31 @@ final class VerbClient implements WalrusClient {
                 : appends.appendOnce(topic, id, records);
     }
 
+    /** Costs much less than a list of one record, which has to be divided among partitions. */
+    @Override
+    public Future<RecordPlace> appendRecord(String topic, TopicRecord record) {
+        if (tracing.isEnabled()) {
+            return WalrusClient.super.appendRecord(topic, record);
+        }
+        RecordBatch batch = batchOf(topic, List.of(record));
+        PartitionRouter.Append<RecordPlace> send =
+                known ->
+                        batch.appendOnly(
+                                known == null ? null : known.targets(), counts.isChecked());
+        return inProcess == null
+                ? router.send(topic, batch.bytes(), true, send)
+                : inTurn(batch::bytes, () -> router.send(topic, batch.bytes(), true, send));
+    }
+
     /** Appends records that already have their trace headers, if they need any. */
     Future<List<RecordPlace>> appendUntraced(String topic, List<TopicRecord> records) {
-        long calledNanos = appendNanos();
-        var batch =
-                new RecordBatch(TopicName.check(topic), records, part -> append(part, calledNanos));
+        RecordBatch batch = batchOf(topic, records);
         return inTurn(batch::bytes, () -> route(topic, batch));
+    }
+
+    private RecordBatch batchOf(String topic, List<TopicRecord> records) {
+        long calledNanos = appendNanos();
+        return new RecordBatch(TopicName.check(topic), records, part -> append(part, calledNanos));
     }
 
     /** Divides records among their partitions, and passes each part to {@code send}. */
@@ -412,7 +423,7 @@ final class VerbClient implements WalrusClient {
                 known ->
                         known == null
                                 ? batch.appendWhole()
-                                : watched(topic, batch.appendSplit(known, counts.isChecked())));
+                                : batch.appendSplit(known.targets(), counts.isChecked()));
     }
 
     @Override

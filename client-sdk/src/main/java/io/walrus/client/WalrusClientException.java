@@ -307,8 +307,10 @@ public class WalrusClientException extends RuntimeException {
      * Returns the number of partitions if a node refused the plain name of a topic with several.
      */
     static OptionalInt partitionsIn(@Nullable Throwable failure) {
-        return Partition.countInRefusal(
-                ErrorCode.BAD_REQUEST, refusalText(failure, ErrorCode.BAD_REQUEST));
+        return failure == null
+                ? OptionalInt.empty()
+                : Partition.countInRefusal(
+                        ErrorCode.BAD_REQUEST, refusalText(failure, ErrorCode.BAD_REQUEST));
     }
 
     /** Returns what follows the code in a refusal, or an empty string for any other failure. */

@@ -34,8 +34,14 @@ public interface NodeConnection {
         return false;
     }
 
-    /** The size of the longest append that it would compress now, or 0. On its event loop only. */
-    default int compressedBytesMax() {
+    /**
+     * Returns the size up to which waiting appends should share a request, or 0 if they should not.
+     *
+     * @param isSeparable whether the cluster can keep their outcomes apart. The connection then
+     *     asks for the node's limit, unless it knows it. Otherwise, only compression justifies
+     *     joining
+     */
+    default int joinedBytesMax(boolean isSeparable) {
         return 0;
     }
 

@@ -279,8 +279,8 @@ final class ConnectionRouter
     }
 
     @Override
-    public int compressedBytesMax() {
-        return main.compressedBytesMax();
+    public int joinedBytesMax(boolean isSeparable) {
+        return main.joinedBytesMax(isSeparable);
     }
 
     @Override

@@ -49,6 +49,8 @@ final class SessionCompression {
     private Hello hello = Hello.NOT_SENT;
     private long plainReadBytes;
     private int appendBytesMax;
+    private int requestBytesMax;
+    private boolean needsLimit;
     private boolean readsBatches;
 
     SessionCompression(WalrusClientOptions options) {
@@ -66,9 +68,16 @@ final class SessionCompression {
     }
 
     private boolean gainsFromHello(Command next) {
-        return codec == BatchCodec.NONE
-                ? plainReadBytes > PLAIN_READ_BYTES_MAX && next.verb() == Verb.READX
-                : next.verb().group() == Verb.Group.APPEND || next.verb() == Verb.READX;
+        boolean compresses = codec != BatchCodec.NONE;
+        return next.verb() == Verb.READX
+                ? compresses || plainReadBytes > PLAIN_READ_BYTES_MAX
+                : next.verb().group() == Verb.Group.APPEND && (compresses || needsLimit);
+    }
+
+    /** Returns 0 until the node has reported its limit, for which the next append then asks. */
+    int askForRequestBytesMax() {
+        needsLimit = true;
+        return requestBytesMax;
     }
 
     boolean awaitsHello() {
@@ -180,7 +189,8 @@ final class SessionCompression {
                 && server.getValue("frame_bytes_max") instanceof Integer limit) {
             readsBatches = verbs.contains(Verb.READZ.name());
             boolean compresses = codec != BatchCodec.NONE && verbs.contains(Verb.APPENDZ.name());
-            appendBytesMax = compresses ? Math.min(limit, frameBytesMax) : 0;
+            requestBytesMax = Math.min(limit, frameBytesMax);
+            appendBytesMax = compresses ? requestBytesMax : 0;
         }
     }
 

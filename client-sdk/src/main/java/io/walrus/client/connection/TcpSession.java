@@ -130,7 +130,8 @@ final class TcpSession implements FrameHandler {
                                 : waiting.remove();
                 CommandWriter.append(out, onTheWire(request), frameBytesMax);
                 inFlight.add(request);
-                compressibleBytes += request.bytes <= compressedBytesMax() ? request.bytes : 0;
+                compressibleBytes +=
+                        request.bytes <= compression.appendBytesMax() ? request.bytes : 0;
             }
             // A write that fails closes the socket, which reports it.
             socket.write(out);
@@ -161,8 +162,8 @@ final class TcpSession implements FrameHandler {
         return other == null ? request.command : other;
     }
 
-    int compressedBytesMax() {
-        return compression.appendBytesMax();
+    int joinedBytesMax(boolean isSeparable) {
+        return isSeparable ? compression.askForRequestBytesMax() : compression.appendBytesMax();
     }
 
     /** A buffer that grows copies what it holds each time. */

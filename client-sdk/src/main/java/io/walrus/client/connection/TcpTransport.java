@@ -568,8 +568,8 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
         return hello;
     }
 
-    int compressedBytesMax() {
-        return session == null ? 0 : session.compressedBytesMax();
+    int joinedBytesMax(boolean isSeparable) {
+        return session == null ? 0 : session.joinedBytesMax(isSeparable);
     }
 
     @Override

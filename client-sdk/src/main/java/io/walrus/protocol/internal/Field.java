@@ -3,7 +3,6 @@ package io.walrus.protocol.internal;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 
 /**
  * The name and the type of an optional value in a request or a reply. {@link KnownFields} declares
@@ -20,9 +19,6 @@ public final class Field<T> {
      */
     static final String OF_NODES = "node.";
 
-    private static final Pattern NAME =
-            Pattern.compile("[a-z][a-z0-9_.]{0," + (NAME_LENGTH_MAX - 1) + "}");
-
     private final String name;
     private final String expected;
     private final Function<T, String> writer;
@@ -31,7 +27,7 @@ public final class Field<T> {
     private Field(
             String name, String expected, Function<T, String> writer, Function<String, T> reader) {
         if (!isName(name)) {
-            throw new IllegalArgumentException("expected a name like " + NAME + ", got " + name);
+            throw new IllegalArgumentException("expected a valid name, got " + name);
         }
         this.name = name;
         this.expected = expected;
@@ -59,8 +55,24 @@ public final class Field<T> {
         return new Field<>(name, "pairs of hexadecimal digits", hex::formatHex, hex::parseHex);
     }
 
+    static Field<SeparateOutcome> separateOutcome(String name) {
+        return new Field<>(
+                name,
+                "three numbers, separated by colons",
+                SeparateOutcome::text,
+                SeparateOutcome::parse);
+    }
+
     static boolean isName(String text) {
-        return NAME.matcher(text).matches();
+        for (int at = 0; at < text.length(); at++) {
+            char one = text.charAt(at);
+            boolean isLetter = 'a' <= one && one <= 'z';
+            if (!isLetter
+                    && (at == 0 || !(('0' <= one && one <= '9') || one == '_' || one == '.'))) {
+                return false;
+            }
+        }
+        return !text.isEmpty() && text.length() <= NAME_LENGTH_MAX;
     }
 
     public String name() {

@@ -29,6 +29,13 @@ public final class KnownFields {
      */
     public static final Field<Long> PARTS = declare(Field.number("parts"));
 
+    /**
+     * Asking for it makes each entry of a numbered append to a given segment an append of its own.
+     * The reply has it only if their outcomes differ.
+     */
+    public static final Field<SeparateOutcome> SEPARATE =
+            declare(Field.separateOutcome("separate"));
+
     /** The identity that the sender knows for the segment that its request names. */
     public static final Field<Long> SEGMENT_IDENTITY = declare(Field.number("node.identity"));
 

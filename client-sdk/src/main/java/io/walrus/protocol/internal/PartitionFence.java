@@ -20,11 +20,14 @@ public final class PartitionFence {
                 : Fields.of(request).with(KnownFields.PARTITIONS, (long) partitions).on(request);
     }
 
+    /** Returns the fields of requests that are routed by this number. They may share them. */
+    public static Fields fieldsOf(int partitions) {
+        return Fields.NONE.with(KnownFields.PARTITIONS, (long) partitions);
+    }
+
     /** Returns the number of partitions by which a request was routed. */
     public static int of(Fields fields) {
-        return fields.isEmpty()
-                ? 0
-                : (int) Math.min(Integer.MAX_VALUE, fields.get(KnownFields.PARTITIONS).orElse(0L));
+        return (int) Math.min(Integer.MAX_VALUE, fields.numberOr(KnownFields.PARTITIONS, 0));
     }
 
     /** Clients read the right number from it, as they do from {@link Partition#refusal}. */

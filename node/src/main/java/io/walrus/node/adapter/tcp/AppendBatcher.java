@@ -5,6 +5,7 @@ import io.walrus.client.KeyedEntry;
 import io.walrus.internal.WholeBatch;
 import io.walrus.node.adapter.verb.ClientRequests;
 import io.walrus.node.operation.plane.DataPlane;
+import io.walrus.node.routing.AppendListener;
 import io.walrus.node.routing.AppendResult;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.BatchPayloads;
@@ -30,7 +31,9 @@ import io.walrus.protocol.TransactionCommand;
 import io.walrus.protocol.TransactionalProducer;
 import io.walrus.protocol.Verb;
 import io.walrus.protocol.internal.Fields;
+import io.walrus.protocol.internal.KnownFields;
 import io.walrus.protocol.internal.PartitionFence;
+import io.walrus.protocol.internal.SeparateOutcome;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -143,7 +146,7 @@ final class AppendBatcher {
             Destination to = Destination.of(batch.topic(), batch.segment());
             sendAtomic(to, Verb.BATCHTO, -1, batch.entries(), index);
         } else if (request instanceof Command.AppendNumbered numbered) {
-            addNumbered(numbered, topicIdOf(sent), index);
+            addNumbered(numbered, sent, index);
         } else if (request instanceof RecordCommand.Append records) {
             addRecords(records, sent, index);
         } else if (request instanceof RecordCommand.Conditional append) {
@@ -221,10 +224,18 @@ final class AppendBatcher {
     }
 
     /** Single entries whose numbers follow each other travel together. */
-    private void addNumbered(Command.AppendNumbered numbered, long topicId, int index) {
+    private void addNumbered(Command.AppendNumbered numbered, Command sent, int index) {
         var to =
                 new Destination(
-                        numbered.topic(), numbered.segment(), numbered.producer(), topicId, false);
+                        numbered.topic(),
+                        numbered.segment(),
+                        numbered.producer(),
+                        topicIdOf(sent),
+                        false);
+        if (isSeparate(sent, to)) {
+            sendSeparate(sent, to, numbered.sequence(), index);
+            return;
+        }
         if (numbered.entries().size() > 1) {
             sendAtomic(to, Verb.APPENDP, numbered.sequence(), numbered.entries(), index);
             return;
@@ -337,6 +348,10 @@ final class AppendBatcher {
                         topicIdOf(sent),
                         true,
                         partitionsOf(sent));
+        if (isSeparate(sent, to)) {
+            sendSeparate(sent, to, first.sequence(), index);
+            return;
+        }
         if (append.entries().size() > 1 || first.isKafka()) {
             sendAll();
             List<ByteBuffer> records = stored(append.entries(), !first.isNone());
@@ -359,6 +374,34 @@ final class AppendBatcher {
             openRecords.put(partition, batch);
         }
         add(batch, append.entries().get(0), index);
+    }
+
+    /** Only a client that numbers its entries can resolve those whose outcome is unknown. */
+    private boolean isSeparate(Command sent, Destination to) {
+        return !isPeer
+                && to.segment() > 0
+                && to.producer() > 0
+                && Fields.of(sent).asksFor(KnownFields.SEPARATE);
+    }
+
+    private void sendSeparate(Command sent, Destination to, long sequence, int index) {
+        sendAll();
+        var append = (Command.OnTopic) sent.unpinned();
+        if (append.entries().size() > SeparateOutcome.ENTRIES_MAX) {
+            String why =
+                    "expected at most %s separate entries, got %s; send several requests"
+                            .formatted(SeparateOutcome.ENTRIES_MAX, append.entries().size());
+            settle.settle(index, new Reply.Err(ErrorCode.BAD_REQUEST, why));
+            return;
+        }
+        AppendRequest request = request(to, sequence, stored(append.entries(), true), false);
+        Consumer<Reply> answer = answerTo(index);
+        send(
+                to.topic(),
+                append.verb(),
+                request,
+                new SeparateResults(request.count(), Fields.of(sent), answer),
+                answer);
     }
 
     private void sendConditional(RecordCommand.Conditional append, long topicId, int index) {
@@ -417,18 +460,33 @@ final class AppendBatcher {
     }
 
     private void sendWhole(String topic, Verb verb, AppendRequest request, int index) {
-        Consumer<Reply> answer = reply -> onLoop.accept(() -> settle.settle(index, reply));
+        Consumer<Reply> answer = answerTo(index);
+        send(
+                topic,
+                verb,
+                request,
+                (count, result) -> answer.accept(replyOf(result, 0, true)),
+                answer);
+    }
+
+    private Consumer<Reply> answerTo(int index) {
+        return reply -> onLoop.accept(() -> settle.settle(index, reply));
+    }
+
+    private void send(
+            String topic,
+            Verb verb,
+            AppendRequest request,
+            AppendListener results,
+            Consumer<Reply> refused) {
         resolve(
                 topic,
-                answer,
+                refused,
                 partitions -> {
                     if (partitions > 1) {
-                        answer.accept(Partition.refusal(verb, topic, partitions));
+                        refused.accept(Partition.refusal(verb, topic, partitions));
                     } else {
-                        plane.append(
-                                ClientRequests.storedName(topic),
-                                request,
-                                (count, result) -> answer.accept(replyOf(result, 0, true)));
+                        plane.append(ClientRequests.storedName(topic), request, results);
                     }
                 });
     }
