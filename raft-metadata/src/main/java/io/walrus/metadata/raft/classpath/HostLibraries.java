@@ -1,5 +1,8 @@
 package io.walrus.metadata.raft.classpath;
 
+import java.util.HashSet;
+import com.alipay.sofa.jraft.util.JRaftServiceLoader;
+import com.alipay.sofa.jraft.rpc.RaftRpcFactory;
 import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.google.protobuf.Message;
@@ -53,6 +56,11 @@ public final class HostLibraries {
         try {
             Probe.roundTrip();
         } catch (LinkageError | RuntimeException cause) {
+            if (!findsTransport()) {
+                throw new IllegalStateException(
+                        "A Walrus node cannot start, because META-INF/services/com.alipay.sofa.jraft.rpc.RaftRpcFactory does not list its transport. A fat jar must merge the files in META-INF/services: use the ServicesResourceTransformer of Maven Shade, or mergeServiceFiles() of Gradle Shadow.",
+                        cause);
+            }
             throw new IllegalStateException(
                     ("A Walrus node cannot use the protobuf runtime on the class path (%s), because"
                                     + " JRaft could not read its own log with it. Set"
@@ -74,6 +82,15 @@ public final class HostLibraries {
             requireProtobuf();
         }
     }
+
+        /** JRaft registers its messages with a transport, and fails like this if it has none. */
+        private static boolean findsTransport() {
+            var names = new HashSet<String>();
+            JRaftServiceLoader.load(RaftRpcFactory.class)
+                    .classIterator()
+                    .forEachRemaining(provider -> names.add(provider.getName()));
+            return names.contains("io.walrus.metadata.raft.PortRpcFactory");
+        }
 
     private static String protobufLocation() {
         try {
