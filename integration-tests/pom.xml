@@ -272,6 +272,8 @@
         <lint.excludes />
         <!-- The dependency rules are for what ships; the peers bring what they need. -->
         <enforcer.skip>true</enforcer.skip>
+        <!-- The jar of Aeron registers annotation processors for its own build. -->
+        <maven.compiler.proc>none</maven.compiler.proc>
         <rocksdb.version>10.10.1</rocksdb.version>
         <chronicle-queue.version>2026.4</chronicle-queue.version>
         <artemis.version>2.42.0</artemis.version>
@@ -293,6 +295,12 @@
           <groupId>net.openhft</groupId>
           <artifactId>chronicle-queue</artifactId>
           <version>${chronicle-queue.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.aeron</groupId>
+          <artifactId>aeron-all</artifactId>
+          <version>${aeron.version}</version>
           <scope>test</scope>
         </dependency>
         <dependency>

@@ -2,11 +2,13 @@ package io.walrus.bench;
 
 import static io.walrus.bench.child.Task.Kind.APPEND;
 import static io.walrus.bench.child.Task.Kind.CONSUME;
+import static io.walrus.bench.child.Task.Kind.COPY;
 import static io.walrus.bench.child.Task.Kind.FILL;
 import static io.walrus.bench.child.Task.Kind.FLIGHT;
 import static io.walrus.bench.child.Task.Kind.OPEN;
 import static io.walrus.bench.child.Task.Kind.PASS;
 import static io.walrus.bench.child.Task.Kind.SCAN;
+import static io.walrus.bench.child.Task.Kind.WINDOW;
 import static io.walrus.bench.engine.Durability.EACH;
 import static io.walrus.bench.engine.Durability.EVERY;
 import static io.walrus.bench.engine.Durability.NONE;
@@ -24,17 +26,22 @@ import java.util.List;
  *       pwrite} call per append, without a checksum.
  *   <li>In {@code durable-N}, N threads do so and wait for each sync. The reference has one {@code
  *       O_SYNC} file per thread.
+ *   <li>In {@code small-appends}, one thread keeps 1,000 durable appends of 100 bytes in flight on
+ *       one topic. The row compares the CPU time of the whole process with Aeron Archive's.
  *   <li>In {@code topics-N}, two threads keep one durable append in flight for each of N topics,
  *       while the reference {@code osync} has a thread per topic. The harness turns on shared
  *       files.
  *   <li>In {@code read-back}, {@code visit} scans one cached topic. The reference scans a mapped
  *       file and verifies a CRC32C per entry.
+ *   <li>In {@code scan-cost}, the same scan is compared with a plain copy of the topic's files that
+ *       computes one CRC32C for each 16 KiB.
  *   <li>In {@code consume-every}, a consumer reads at most once, and its cursor is synced every 200
  *       ms.
  * </ul>
  */
 final class EngineRows {
     private static final String RATE = "rate";
+    private static final String CPU = "cpuNanosPerOperation";
     private static final List<String> COSTS =
             List.of("allocatedBytesPerOperation", "cpuMicrosPerOperation");
     private static final List<String> TIMES =
@@ -58,9 +65,11 @@ final class EngineRows {
                 rows.durable(10, 1.7),
                 rows.durable(100, 4),
                 rows.inFlight(),
+                rows.smallAppends(),
                 rows.manyTopics(),
                 rows.tenThousandTopics(),
                 rows.readBack(),
+                rows.scanCost(),
                 rows.readCold(),
                 rows.reopen(),
                 rows.smallTopics(),
@@ -76,7 +85,7 @@ final class EngineRows {
     }
 
     private Row noSync() {
-        Task task = Task.of(APPEND).with("durability", NONE);
+        Task task = Task.of(APPEND).with("durability", NONE).with("warmups", 2);
         List<Participant> all =
                 new ArrayList<>(
                         engines(task, "pwrite", "walrus", "walrus-channel", "walrus-uring"));
@@ -157,6 +166,26 @@ final class EngineRows {
                 all);
     }
 
+    private Row smallAppends() {
+        Task task =
+                Task.of(WINDOW)
+                        .with("durability", EACH)
+                        .with("topics", 1)
+                        .with("inFlight", 1000)
+                        .with("entryBytes", 100)
+                        .with("warmups", 2);
+        return new Row(
+                "small-appends",
+                "durable appends of 100 bytes to one topic, 1,000 in flight",
+                CPU,
+                "CPU ns/append",
+                "aeron",
+                List.of(RATE, "p50Micros", "p99Micros", "allocatedBytesPerOperation"),
+                List.of(new Target.RatioAtMost(1)),
+                engines(task, "aeron", "walrus"),
+                RunDirectory::run);
+    }
+
     private Row manyTopics() {
         Task threads =
                 Task.of(APPEND).with("durability", EACH).with("threads", 1000).with("topics", 1000);
@@ -196,12 +225,30 @@ final class EngineRows {
                 engines(loop, "artemis-aio", "walrus", "walrus-direct"));
     }
 
+    private Task scan() {
+        return Task.of(SCAN)
+                .with("threads", 1)
+                .with("topics", 1)
+                .with("fillBytes", options.fillBytes() / 2);
+    }
+
+    private Row scanCost() {
+        return new Row(
+                "scan-cost",
+                "sequential read of one topic, warm, against a copy with one checksum for each 16 KiB",
+                CPU,
+                "CPU ns/entry",
+                "copy",
+                List.of(RATE, "allocatedBytesPerOperation"),
+                List.of(new Target.RatioAtMost(1.4)),
+                List.of(
+                        Participant.of("walrus", scan().with("kind", COPY)).called("copy"),
+                        Participant.of("walrus", scan())),
+                RunDirectory::run);
+    }
+
     private Row readBack() {
-        Task task =
-                Task.of(SCAN)
-                        .with("threads", 1)
-                        .with("topics", 1)
-                        .with("fillBytes", options.fillBytes() / 2);
+        Task task = scan();
         return new Row(
                 "read-back",
                 "sequential read of one topic, warm, every checksum verified",

@@ -94,6 +94,13 @@ record Row(
             double median = scores.ratios(label, reference, metric).median();
             return word(median >= ratio.times()) + " ≥ " + Table.number(ratio.times()) + "×";
         }
+        if (target instanceof Target.RatioAtMost ratio) {
+            if (!scores.has(reference)) {
+                return "no reference";
+            }
+            double median = scores.ratios(label, reference, metric).median();
+            return word(median <= ratio.times()) + " ≤ " + Table.number(ratio.times()) + "×";
+        }
         if (target instanceof Target.RatioToAtLeast ratio) {
             if (!scores.has(ratio.label())) {
                 return "no " + ratio.label();

@@ -47,7 +47,9 @@ public final class ChildMain {
         return switch (task.kind()) {
             case APPEND -> new AppendRun(task).run();
             case FLIGHT -> new PipelinedRun(task).run();
+            case WINDOW -> new WindowRun(task).run();
             case SCAN -> new ScanRun(task).run();
+            case COPY -> new CopyRun(task).run();
             case PASS -> new PassRun(task).run();
             case CONSUME -> new ConsumeRun(task).run();
             case FILL -> new FillRun(task).run();

@@ -20,7 +20,9 @@ final class Meter {
     private static final int STRIDE = 16;
 
     private static final long LOOK_NANOS = 1_000_000;
-    private static final long PAUSE_NANOS = 200_000;
+
+    /** Shorter pauses of many workers would take the processors from the compiler. */
+    private static final long PAUSE_NANOS = 1_000_000;
 
     private static final long WINDOW_NANOS_MIN = 50_000_000;
 

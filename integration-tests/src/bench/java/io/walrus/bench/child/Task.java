@@ -17,8 +17,12 @@ public final class Task {
         APPEND,
         /** Few threads keep a number of unacknowledged entries per topic in flight. */
         FLIGHT,
+        /** One thread keeps entries in flight on one topic, and waits for the oldest. */
+        WINDOW,
         /** Fill one topic, then read all of it again and again. */
         SCAN,
+        /** Fill one topic of Walrus, then copy its files again and again. */
+        COPY,
         /** Read what an earlier child left, once. */
         PASS,
         /** Fill the topics, then a thread per topic consumes them. */
@@ -94,12 +98,18 @@ public final class Task {
         return number("inFlight");
     }
 
+    int entryBytes() {
+        return number("entryBytes");
+    }
+
     double seconds() {
         return Double.parseDouble(text("seconds"));
     }
 
+    /** A row may multiply the warm-up if its threads leave the compiler little time. */
     double warmupSeconds() {
-        return Double.parseDouble(text("warmupSeconds"));
+        return Double.parseDouble(text("warmupSeconds"))
+                * Integer.parseInt(values.getOrDefault("warmups", "1"));
     }
 
     /** The work ends here even if there is time left. */

@@ -8,6 +8,7 @@ record Window(long operations, long nanos, long allocatedBytes, long cpuNanos) {
                 .put("operations", operations)
                 .put("seconds", nanos / 1e9)
                 .put("allocatedBytesPerOperation", allocatedBytes / count)
-                .put("cpuMicrosPerOperation", cpuNanos / 1e3 / count);
+                .put("cpuMicrosPerOperation", cpuNanos / 1e3 / count)
+                .put("cpuNanosPerOperation", cpuNanos / count);
     }
 }

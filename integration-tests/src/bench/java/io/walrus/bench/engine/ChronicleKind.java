@@ -13,8 +13,12 @@ import net.openhft.chronicle.queue.ChronicleQueue;
 import net.openhft.chronicle.queue.ExcerptAppender;
 import net.openhft.chronicle.queue.ExcerptTailer;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueueBuilder;
+import net.openhft.chronicle.wire.DocumentContext;
 
-/** Chronicle Queue: a queue per topic with the defaults, {@code writeBytes} per entry, {@code sync()} for durability. */
+/**
+ * Chronicle Queue: a queue per topic with the defaults, and {@code sync()} for durability. An append
+ * copies its payload straight into the queue, and a read copies each entry into a reused buffer.
+ */
 final class ChronicleKind implements EngineKind {
     @Override
     public LogEngine open(EngineSetup setup) {
@@ -65,13 +69,12 @@ final class ChronicleKind implements EngineKind {
         public TopicAppender appender(int topic) {
             ChronicleQueue queue = queue(topic);
             ExcerptAppender appender = queue.createAppender();
-            Bytes<ByteBuffer> scratch = Bytes.elasticByteBuffer(Payloads.BYTES_MAX);
             return new TopicAppender() {
                 @Override
                 public void append(byte[] payload) {
-                    scratch.clear();
-                    scratch.write(payload);
-                    appender.writeBytes(scratch);
+                    try (DocumentContext document = appender.writingDocument()) {
+                        document.wire().bytes().write(payload);
+                    }
                     if (durable) {
                         appender.sync();
                     }
@@ -80,7 +83,6 @@ final class ChronicleKind implements EngineKind {
                 @Override
                 public void close() {
                     appender.close();
-                    scratch.releaseLast();
                 }
             };
         }

@@ -71,6 +71,7 @@ public final class Engines {
                 "walrus-direct", new WalrusKind(Backend.MAPPED, WalrusKind.Reads.ONE_BY_ONE, true));
         kinds.put("rocksdb", new RocksKind());
         kinds.put("chronicle", new ChronicleKind());
+        kinds.put("aeron", new AeronKind());
         kinds.put("artemis-nio", new ArtemisKind(ArtemisKind.Disk.NIO));
         kinds.put("artemis-aio", new ArtemisKind(ArtemisKind.Disk.AIO));
         kinds.put("artemis-mapped", new ArtemisKind(ArtemisKind.Disk.MAPPED));

@@ -12,6 +12,11 @@ public interface LogEngine extends Closeable {
     /** The writing end of one topic; used by one thread. */
     TopicAppender appender(int topic) throws IOException;
 
+    /** Like {@link #appender}, for a thread that keeps up to this many appends in flight. */
+    default AppendWindow window(int topic, int size) throws IOException {
+        throw new EngineUnavailableException(getClass().getSimpleName() + " has no window of appends here");
+    }
+
     /** Shows every entry of the topic to the visitor, oldest first, and returns how many there were. */
     long scan(int topic, EntryVisitor visitor) throws IOException;
 

@@ -3,7 +3,7 @@ package io.walrus.bench.engine;
 import java.util.SplittableRandom;
 
 /**
- * The entries of every run: 500 to 1,024 pseudo-random bytes, the same for all engines.
+ * The entries of a run: by default 500 to 1,024 pseudo-random bytes, the same for all engines.
  *
  * <p>A pool that stays in the cache, so that making entries costs nobody anything; which one is the n-th of a topic is a
  * function of topic and n, so that a reader can check every byte without keeping a copy. Safe for all threads; nobody
@@ -18,9 +18,14 @@ public final class Payloads {
     private final byte[][] pool = new byte[POOL][];
 
     public Payloads(long seed) {
+        this(seed, BYTES_MIN, BYTES_MAX);
+    }
+
+    /** Creates entries of other sizes; both bounds are inclusive. */
+    public Payloads(long seed, int bytesMin, int bytesMax) {
         SplittableRandom random = new SplittableRandom(seed);
         for (int i = 0; i < POOL; i++) {
-            pool[i] = new byte[random.nextInt(BYTES_MIN, BYTES_MAX + 1)];
+            pool[i] = new byte[random.nextInt(bytesMin, bytesMax + 1)];
             random.nextBytes(pool[i]);
         }
     }

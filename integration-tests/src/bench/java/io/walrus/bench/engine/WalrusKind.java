@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Walrus through its public API, with its defaults apart from the fsync policy, the backend and
@@ -83,6 +84,24 @@ final class WalrusKind implements EngineKind {
                 public void appendAsync(byte[] payload, Ack acked) {
                     wal.appendAsync(name, ByteBuffer.wrap(payload))
                             .whenComplete((offset, failure) -> acked.done(failure));
+                }
+            };
+        }
+
+        @Override
+        public AppendWindow window(int topic, int size) {
+            String name = setup.topicName(topic);
+            var futures = new CompletableFuture<?>[size];
+            return new AppendWindow() {
+                @Override
+                public void send(long number, byte[] payload) {
+                    futures[(int) (number % size)] =
+                            wal.appendAsync(name, ByteBuffer.wrap(payload)).toCompletableFuture();
+                }
+
+                @Override
+                public void await(long number) {
+                    futures[(int) (number % size)].join();
                 }
             };
         }
