@@ -29,6 +29,9 @@ public final class FrameReader {
      */
     private static final ThreadLocal<WeakReference<byte[]>> SPARE = new ThreadLocal<>();
 
+    /** Fewer frames are not worth a copy of their own in {@link JoinedFrames}. */
+    private static final int JOINED_COUNT_MIN = 6;
+
     private final StreamFile file;
     private final FileView window;
     private final CRC32C crc = new CRC32C();
@@ -63,6 +66,12 @@ public final class FrameReader {
 
     /** Holds an entry that is too large for the window. */
     private byte @Nullable [] large;
+
+    /** Null until a visitor has taken a long row of small frames. */
+    private @Nullable JoinedFrames joined;
+
+    /** The mean size of the frames in such a row, or 0 if the reader is not in one. */
+    private int meanFrameBytes;
 
     /** See {@link #deferAt}. */
     private long deferredOffset = -1;
@@ -166,13 +175,25 @@ public final class FrameReader {
     }
 
     /**
-     * Shows the frames after this one to a visitor, as long as they are loaded, whole, and have one
-     * entry each; then stands at the last one shown. It does what a loop over {@link #next} does,
-     * with its state in local variables.
+     * Shows some of the frames after this one to a visitor, as long as they are whole and have one
+     * entry each, and moves to the last one shown. It does what a loop over {@link #next} does, but
+     * leaves any damage for that method to report.
      *
      * @return false if the visitor wants no more
      */
     public boolean visitFollowing(long endOffset, EntryVisitor visitor) {
+        boolean isWanted = visitLoaded(endOffset, visitor);
+        while (isWanted && meanFrameBytes > 0 && endOffset - endOffset() >= JOINED_COUNT_MIN) {
+            isWanted = visitJoined(endOffset, visitor);
+        }
+        if (!isWanted) {
+            meanFrameBytes = 0;
+        }
+        return isWanted;
+    }
+
+    /** Verifies and shows the frames that the window holds, one by one. */
+    private boolean visitLoaded(long endOffset, EntryVisitor visitor) {
         if (!window.isLoaded(position, frameBytes)) {
             return true;
         }
@@ -202,9 +223,53 @@ public final class FrameReader {
             payload.limit(at + length).position(at + FrameFormat.HEADER_BYTES);
             isWanted = visitor.visit(offset++, FrameFormat.timestampMillis(bytes, at), payload);
         }
+        int passedBytes = window.base + at - position;
+        if (passedBytes >= JoinedFrames.BYTES_MAX) {
+            passed(passedBytes, offset - endOffset());
+        }
         position = window.base + at;
         readHeader();
         return isWanted;
+    }
+
+    /** Records a row of frames. If they were small, the following ones probably are too. */
+    private void passed(int bytes, long frames) {
+        int mean = (int) (bytes / frames);
+        boolean isWorthJoining =
+                frames >= JOINED_COUNT_MIN && mean <= JoinedFrames.BYTES_MAX / JOINED_COUNT_MIN;
+        meanFrameBytes = isWorthJoining ? mean : 0;
+    }
+
+    /** Copies the next frames without loading them, verifies them together, and shows them. */
+    private boolean visitJoined(long endOffset, EntryVisitor visitor) {
+        if (joined == null) {
+            joined = new JoinedFrames();
+        }
+        JoinedFrames frames = joined;
+        long offset = endOffset();
+        int from = position + FrameFormat.padded(frameBytes);
+        long expectedBytes = (endOffset - offset + 1) * meanFrameBytes;
+        int length = (int) Math.min(Math.min(JoinedFrames.BYTES_MAX, end - from), expectedBytes);
+        meanFrameBytes = 0;
+        if (!isCopied(frames, from, length) || !frames.verify(offset, endOffset, salt)) {
+            return true;
+        }
+        boolean isWanted = frames.visit(visitor);
+        position = from + frames.visitedAt();
+        firstOffset = frames.visitedOffset();
+        frameBytes = frames.visitedFrameBytes();
+        timestampMillis = frames.visitedTimestampMillis();
+        passed(frames.visitedAt() + frameBytes, endOffset() - offset);
+        return isWanted;
+    }
+
+    private boolean isCopied(JoinedFrames frames, int from, int length) {
+        try {
+            return length > 0 && window.fillDirectly(frames.toFill(length), from);
+        } catch (IOException unreadable) {
+            // The window reports this, but only once the reader needs these bytes.
+            return false;
+        }
     }
 
     private void hopTo(long offset) throws IOException {

@@ -1,0 +1,140 @@
+package io.walrus.wal.file;
+
+import io.walrus.wal.EntryVisitor;
+import io.walrus.wal.format.FrameFormat;
+import io.walrus.wal.format.LittleEndian;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+
+/**
+ * A copy of adjacent frames with one entry each, which are verified by a single checksum. Starting
+ * and finishing a CRC costs as much as several hundred bytes do, and a frame alone needs two parts.
+ * Not thread-safe.
+ *
+ * <p>Each header is moved over its checksum, so that it touches its payload, and the inverted
+ * checksum follows the payload instead:
+ *
+ * <pre>
+ *  in the file   | header | crc | payload | padding | header | crc | payload | padding |
+ *  in the copy   | ~0 | header | payload | ~crc | zeros | header | payload | ~crc |
+ * </pre>
+ *
+ * A CRC's register becomes zero when it reads its own value, which is the inverted checksum, and
+ * then stays zero while it reads zeros. Inverting the first four bytes of a header has the effect
+ * of starting a new CRC. The register is therefore zero after intact frames. It is never zero if
+ * exactly one frame fails its own checksum, or if up to three bits of payloads and checksums have
+ * flipped. Other damage in several frames cancels out about as rarely as it escapes the checksum of
+ * one frame.
+ */
+final class JoinedFrames {
+
+    /** Small enough to stay in the processor's first-level cache while it is verified and used. */
+    static final int BYTES_MAX = 8 << 10;
+
+    private static final int SHIFT = Integer.BYTES;
+
+    /** What {@link CRC32C#getValue} returns for a register of zero. */
+    private static final long INTACT = 0xffff_ffffL;
+
+    /** The last checksum needs room after the copied bytes. */
+    private final ByteBuffer bytes = LittleEndian.allocate(BYTES_MAX + Long.BYTES);
+
+    private final ByteBuffer payload = bytes.asReadOnlyBuffer();
+    private final CRC32C crc = new CRC32C();
+    private long firstOffset;
+    private int count;
+
+    /** The index of the last frame that was visited. */
+    private int visitedAt;
+
+    private long visitedOffset;
+
+    /** Returns the buffer into which the caller copies this many bytes, from a frame's start on. */
+    ByteBuffer toFill(int length) {
+        return bytes.clear().limit(length);
+    }
+
+    /**
+     * Verifies the frames of {@code [offset, endOffset)}, as far as they have been copied whole and
+     * have one entry each. Returns false if there are none, or if any of them is damaged.
+     */
+    boolean verify(long offset, long endOffset, int salt) {
+        ByteBuffer copy = bytes;
+        int limit = copy.limit();
+        copy.clear();
+        int at = 0;
+        int payloadEnd = 0;
+        int register = ~0;
+        long next = offset;
+        while (next < endOffset) {
+            int frameBytes = FrameFormat.singleEntryBytes(copy, at, limit - at, next, salt);
+            if (frameBytes < 0) {
+                break;
+            }
+            int stored = FrameFormat.crcOf(copy, at);
+            join(copy, at, payloadEnd, register);
+            register = ~stored;
+            payloadEnd = at + frameBytes;
+            at += FrameFormat.padded(frameBytes);
+            next++;
+        }
+        copy.putInt(payloadEnd, register);
+        crc.reset();
+        crc.update(copy.limit(payloadEnd + Integer.BYTES));
+        firstOffset = offset;
+        count = crc.getValue() == INTACT ? (int) (next - offset) : 0;
+        return count > 0;
+    }
+
+    /** Ends the previous payload with the CRC's register, and moves the header at an index. */
+    private static void join(ByteBuffer copy, int at, int previousEnd, int register) {
+        long first = copy.getLong(at);
+        copy.putInt(at + SHIFT + 40, copy.getInt(at + 40));
+        copy.putLong(at + SHIFT + 32, copy.getLong(at + 32));
+        copy.putLong(at + SHIFT + 24, copy.getLong(at + 24));
+        copy.putLong(at + SHIFT + 16, copy.getLong(at + 16));
+        copy.putLong(at + SHIFT + 8, copy.getLong(at + 8));
+        // The register and the zeros take 4 to 11 bytes. The header overwrites any excess.
+        copy.putInt(previousEnd, register).putLong(previousEnd + Integer.BYTES, 0);
+        copy.putLong(at + SHIFT, first ^ 0xffff_ffffL);
+    }
+
+    /** Shows the verified entries to a visitor, and returns false if it wants no more. */
+    boolean visit(EntryVisitor visitor) {
+        ByteBuffer copy = bytes;
+        ByteBuffer shown = payload;
+        long offset = firstOffset;
+        long endOffset = offset + count;
+        int next = 0;
+        int at;
+        boolean isWanted;
+        do {
+            at = next;
+            int frameBytes = FrameFormat.frameBytes(copy, at + SHIFT);
+            next = at + FrameFormat.padded(frameBytes);
+            shown.limit(at + frameBytes).position(at + FrameFormat.HEADER_BYTES);
+            isWanted =
+                    visitor.visit(offset++, FrameFormat.timestampMillis(copy, at + SHIFT), shown);
+        } while (isWanted && offset < endOffset);
+        visitedAt = at;
+        visitedOffset = offset - 1;
+        return isWanted;
+    }
+
+    /** Returns how far the last visited frame is from the first, in bytes. */
+    int visitedAt() {
+        return visitedAt;
+    }
+
+    long visitedOffset() {
+        return visitedOffset;
+    }
+
+    int visitedFrameBytes() {
+        return FrameFormat.frameBytes(bytes, visitedAt + SHIFT);
+    }
+
+    long visitedTimestampMillis() {
+        return FrameFormat.timestampMillis(bytes, visitedAt + SHIFT);
+    }
+}
