@@ -71,6 +71,7 @@ final class Brokers implements AutoCloseable {
     private final boolean isDurable;
     private final Path dir;
     private final int[] ports;
+    private final int[] nativePorts;
     private final List<Process> processes = new ArrayList<>();
     private final String clusterId = Uuid.randomUuid().toString();
     private final Admin admin;
@@ -84,7 +85,9 @@ final class Brokers implements AutoCloseable {
         this.nodes = nodes;
         this.isDurable = isDurable;
         this.dir = Files.createTempDirectory(options.dir, kind.label()).toAbsolutePath();
-        this.ports = Peers.freePortPairs(nodes);
+        int[] free = Peers.freePortPairs(2 * nodes);
+        this.ports = Arrays.copyOf(free, nodes);
+        this.nativePorts = Arrays.copyOfRange(free, nodes, free.length);
         this.admin = Admin.create(eagerClient());
     }
 
@@ -197,7 +200,7 @@ final class Brokers implements AutoCloseable {
                                 "--data-dir",
                                 data.toString(),
                                 "--client-port",
-                                "0",
+                                Integer.toString(nativePorts[node]),
                                 "--kafka-port",
                                 Integer.toString(ports[node]),
                                 "--raft-port",
@@ -229,6 +232,11 @@ final class Brokers implements AutoCloseable {
         return Arrays.stream(ports).mapToObj(port -> "127.0.0.1:" + port).collect(joining(","));
     }
 
+    /** Returns the address at which the first node serves the system's own client. */
+    String nativeAddress() {
+        return "127.0.0.1:" + (kind == Kind.KAFKA ? ports : nativePorts)[0];
+    }
+
     /** Returns a client's config with one setting, followed by properties of the form K=V. */
     Map<String, Object> clientConfig(String name, String value, List<String> properties) {
         Map<String, Object> config =
@@ -245,6 +253,12 @@ final class Brokers implements AutoCloseable {
      */
     String createTopic(int partitions, Map<String, String> settings)
             throws ExecutionException, InterruptedException {
+        return createTopic(partitions, settings, new byte[1]);
+    }
+
+    /** The same, with the value of that record. */
+    String createTopic(int partitions, Map<String, String> settings, byte[] firstValue)
+            throws ExecutionException, InterruptedException {
         String topic = "bench-" + ++topicCount;
         Map<String, String> configs = new HashMap<>(settings);
         if (kind == Kind.KAFKA) {
@@ -257,7 +271,7 @@ final class Brokers implements AutoCloseable {
                 new KafkaProducer<>(
                         eagerClient(), new ByteArraySerializer(), new ByteArraySerializer())) {
             for (int partition = 0; partition < partitions; partition++) {
-                producer.send(new ProducerRecord<>(topic, partition, null, new byte[1])).get();
+                producer.send(new ProducerRecord<>(topic, partition, null, firstValue)).get();
             }
         }
         return topic;
@@ -328,6 +342,17 @@ final class Brokers implements AutoCloseable {
                 .sum();
     }
 
+    /** Fails unless the topic has exactly the records that were acknowledged. */
+    void requireRecords(String topic, int partitions, long acknowledged)
+            throws ExecutionException, InterruptedException, IOException {
+        long stored = recordCount(topic, partitions);
+        if (stored != acknowledged) {
+            throw new IOException(
+                    "%s acknowledged %s records, but stores %s"
+                            .formatted(kind.label(), acknowledged, stored));
+        }
+    }
+
     /** Deletes the topic and flushes the page cache, so that the next run finds an idle disk. */
     void deleteTopic(String topic) throws ExecutionException, InterruptedException, IOException {
         admin.deleteTopics(List.of(topic)).all().get();
@@ -359,6 +384,10 @@ final class Brokers implements AutoCloseable {
                         process ->
                                 process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos())
                 .sum();
+    }
+
+    ProcessorTime processorTime() throws IOException {
+        return ProcessorTime.of(processes);
     }
 
     /** Returns the disk space that the file system has allocated to all nodes. */

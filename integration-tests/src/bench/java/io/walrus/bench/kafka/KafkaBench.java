@@ -37,6 +37,11 @@ public final class KafkaBench {
     private static final long FIRST_RUN_RECORDS = 5_000;
     private static final long LINK_RECORDS = 300_000;
 
+    /** Rows that one kind of run measures together. */
+    interface Family {
+        void measure(List<Brokers> clusters) throws Exception;
+    }
+
     private record Run(Brokers.Kind system, Workload workload) {}
 
     /** The CPU time of the servers, and of this thread, which sends or polls the records. */
@@ -133,6 +138,7 @@ public final class KafkaBench {
                 measureWarmServers(nodes, false);
                 measureWarmServers(nodes, true);
             }
+            measureOnOwnServers(Measure::isTyped, new TypedRows(options, this::report, progress));
             for (Workload workload : workloads(row -> row.measure().needsNewServers())) {
                 for (int round = 0; round < options.rounds; round++) {
                     for (Brokers.Kind system : options.systems) {
@@ -171,6 +177,28 @@ public final class KafkaBench {
             memoryName = CpuRows.MEMORY;
             new CpuRows(options, workloads, this::report, progress).measure(clusters);
             memoryName = WarmMemory.COLD;
+        }
+    }
+
+    /** Starts servers that run nothing but the selected rows of one family. */
+    private void measureOnOwnServers(Predicate<Measure> isMember, Family family) throws Exception {
+        for (Workload workload : workloads(row -> isMember.test(row.measure()))) {
+            List<Brokers> clusters = new ArrayList<>();
+            memoryName = CpuRows.MEMORY;
+            try {
+                for (Brokers.Kind system : options.systems) {
+                    var brokers =
+                            new Brokers(system, workload.nodes(), workload.isDurable(), options);
+                    clusters.add(brokers);
+                    brokers.start(false);
+                }
+                family.measure(clusters);
+            } finally {
+                memoryName = WarmMemory.COLD;
+                for (Brokers brokers : clusters) {
+                    brokers.close();
+                }
+            }
         }
     }
 
@@ -501,15 +529,7 @@ public final class KafkaBench {
     private double produce(Brokers brokers, String topic, Workload workload, long records)
             throws Exception {
         double rate = tools.produce(brokers, topic, workload.codec(), records);
-        long stored = brokers.recordCount(topic, workload.partitions());
-        if (stored != records) {
-            throw new IOException(
-                    brokers.kind.label()
-                            + " acknowledged "
-                            + records
-                            + " records, but stores "
-                            + stored);
-        }
+        brokers.requireRecords(topic, workload.partitions(), records);
         return rate;
     }
 

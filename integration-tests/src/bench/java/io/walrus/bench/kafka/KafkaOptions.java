@@ -34,6 +34,7 @@ final class KafkaOptions {
               --broker "K=V ..."    more settings for the Kafka brokers
               --heap SIZE           -Xmx of every server (1g)
               --walrus-jvm "FLAGS"  more JVM options for the Walrus nodes, such as a profiler
+              --client-jvm "FLAGS"  the same for Walrus's client in the typed rows
               --walrus-flags "..."  more flags for 'walrus node'
               --warm-gib N,N        GiB of memory to keep warm; 0 is cold, and 0,3 measures both (0)
               --dir DIR             where the servers store their data (target/bench-data)
@@ -54,6 +55,7 @@ final class KafkaOptions {
     List<String> brokerSettings = List.of();
     String heap = "1g";
     String walrusJvm = "";
+    List<String> clientJvm = List.of();
     List<String> walrusFlags = List.of();
     List<String> serverPrefix = List.of();
     List<Integer> warmGib = List.of(0);
@@ -110,6 +112,7 @@ final class KafkaOptions {
             case "--consumer" -> consumerProperties = words(value);
             case "--heap" -> heap = value;
             case "--walrus-jvm" -> walrusJvm = value;
+            case "--client-jvm" -> clientJvm = words(value);
             case "--walrus-flags" -> walrusFlags = words(value);
             case "--warm-gib" -> warmGib = WarmMemory.parseSizes(value);
             case "--dir" -> dir = Path.of(value);

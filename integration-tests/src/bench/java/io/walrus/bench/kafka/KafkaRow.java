@@ -9,6 +9,7 @@ record KafkaRow(Measure measure, Workload workload) {
 
     private static final String BYTES_UNIT = "network bytes per byte";
     private static final String CPU_UNIT = "ms of server CPU per GB";
+    private static final String RECORD_CPU_UNIT = "ns of CPU per record";
 
     /** The cluster and the topic that a run uses. */
     record Workload(int nodes, int partitions, String codec, boolean isDurable) {}
@@ -20,6 +21,13 @@ record KafkaRow(Measure measure, Workload workload) {
         CONSUME("consume-%3$s-n%1$d-p%2$d", "records/s", 1),
         CPU_PRODUCE("cpu-produce-%3$s", CPU_UNIT, 0.6),
         CPU_CONSUME("cpu-consume-%3$s", CPU_UNIT, 1),
+        TYPED_APPEND("typed-append-cpu", RECORD_CPU_UNIT, 1),
+        TYPED_APPEND_CLIENT("typed-append-client", RECORD_CPU_UNIT, Double.NaN),
+        TYPED_APPEND_SERVER("typed-append-server", RECORD_CPU_UNIT, Double.NaN),
+        TYPED_ALLOCATED("typed-append-allocated", "bytes per record", 2),
+        TYPED_READ("typed-read-cpu", RECORD_CPU_UNIT, 1),
+        TYPED_READ_CLIENT("typed-read-client", RECORD_CPU_UNIT, Double.NaN),
+        TYPED_READ_SERVER("typed-read-server", RECORD_CPU_UNIT, Double.NaN),
         LINK_PRODUCE("link-produce-%3$s", "records/s", 1.1),
         LINK_CONSUME("link-consume-%3$s", "records/s", 1.1),
         BYTES_PRODUCE("bytes-produce-%3$s", BYTES_UNIT, 1.1),
@@ -84,6 +92,10 @@ record KafkaRow(Measure measure, Workload workload) {
             return nameFormat.startsWith("share-");
         }
 
+        boolean isTyped() {
+            return nameFormat.startsWith("typed-");
+        }
+
         boolean isLookup() {
             return nameFormat.startsWith("time-lookup-");
         }
@@ -101,7 +113,7 @@ record KafkaRow(Measure measure, Workload workload) {
         }
 
         boolean hasTimedWarmUp() {
-            return !needsNewServers() && !isOfSealedData() && !isCpuTime();
+            return !needsNewServers() && !isOfSealedData() && !isCpuTime() && !isTyped();
         }
 
         boolean isOfSealedData() {
@@ -157,7 +169,9 @@ record KafkaRow(Measure measure, Workload workload) {
             }
         }
         for (Measure measure : Measure.values()) {
-            if (measure.isTransactional()) {
+            if (measure.isTyped()) {
+                rows.add(new KafkaRow(measure, TypedRows.WORKLOAD));
+            } else if (measure.isTransactional()) {
                 for (boolean isDurable : List.of(true, false)) {
                     for (int nodes : List.of(1, 3)) {
                         rows.add(new KafkaRow(measure, new Workload(nodes, 1, "none", isDurable)));

@@ -12,6 +12,10 @@
  *   <li>{@code cpu} has kcat produce 500,000 JSON events of about 200 bytes to 12 partitions of one
  *       node, and consume them once. It divides the processor time of the server's process by the
  *       uncompressed size of the events. These rows run first, after four rounds of warm-up.
+ *   <li>{@code typed} has each system's own Java client append keyed objects of 200 bytes as JSON
+ *       to 12 partitions of one node, and read them once. {@code cpu} is the sum of {@code client}
+ *       and {@code server}, which are whole processes without their JIT compilers. {@code allocated}
+ *       is the client's heap. A run has 250,000 records for each of its {@code --seconds}.
  *   <li>{@code txn-commits} has one producer commit ten records at a time to one partition. {@code
  *       txn-p50} and {@code txn-p99} run from the call that commits ten stored records until a
  *       waiting {@code read_committed} consumer has them. {@code txn-produce} commits every 100 ms,
