@@ -113,6 +113,11 @@ public record MemoryPlan(long heapBytes, long budgetBytes) {
         return heapBytes / 8;
     }
 
+    /** The heap for the arrays that threads keep between requests, however many threads exist. */
+    long threadBufferBytes() {
+        return heapBytes / 128;
+    }
+
     /**
      * The heap for producers, groups and Kafka groups together. Their own limits add up to twice as
      * much, because few nodes need a lot for more than one of them.
@@ -122,7 +127,8 @@ public record MemoryPlan(long heapBytes, long budgetBytes) {
                 budgetBytes
                         + shareBytes(NodeMemory.Use.BACKGROUND)
                         + descriptionBytes()
-                        + logIndexBytes();
+                        + logIndexBytes()
+                        + threadBufferBytes();
         long percent = heapBytes / 100;
         return Math.max(STATE_PERCENT_MIN * percent, (100 - UNPLANNED_PERCENT) * percent - others);
     }

@@ -70,6 +70,7 @@ public final class NodeMemory {
     private final StateMemory producers;
     private final StateMemory groups;
     private final List<StateMemory> kafkaCoordinators;
+    private final AtomicLong threadBufferRoom;
     private final LongSupplier clockNanos;
     private final long usualEntryBytes;
 
@@ -84,6 +85,7 @@ public final class NodeMemory {
     public NodeMemory(MemoryPlan plan, int frameBytesMax, LongSupplier clockNanos) {
         this.plan = plan;
         this.clockNanos = clockNanos;
+        this.threadBufferRoom = new AtomicLong(plan.threadBufferBytes());
         var shared = new AtomicLong(plan.stateBytes());
         producers = new StateMemory(plan.producerBytes(), HEADROOM_PERCENT, shared);
         groups = new StateMemory(plan.groupBytes(), 0, shared);
@@ -117,6 +119,11 @@ public final class NodeMemory {
 
     public StateMemory kafkaCoordinator(int index) {
         return kafkaCoordinators.get(index);
+    }
+
+    /** Returns an array for one thread that lives as long as the node. */
+    public ReusedArray newThreadBuffer() {
+        return new ReusedArray(threadBufferRoom);
     }
 
     public MemoryBudget budget(Use use) {

@@ -123,6 +123,7 @@ class MemoryPlanTest {
                                         plan -> plan.shareBytes(Use.BACKGROUND)),
                                 row("Indexes of segments", MemoryPlan::descriptionBytes),
                                 row("The log's index of shared files", MemoryPlan::logIndexBytes),
+                                row("Buffers of event loops", MemoryPlan::threadBufferBytes),
                                 row("Producers, groups and Kafka groups", MemoryPlan::stateBytes),
                                 row(
                                         "Left for metadata, the node and the collector",
@@ -143,6 +144,7 @@ class MemoryPlanTest {
                 - Arrays.stream(Use.values()).mapToLong(plan::shareBytes).sum()
                 - plan.descriptionBytes()
                 - plan.logIndexBytes()
+                - plan.threadBufferBytes()
                 - plan.stateBytes();
     }
 

@@ -8,6 +8,7 @@ import io.walrus.node.storage.engine.BatchVisitor;
 import io.walrus.node.storage.engine.BatchVisitor.Choice;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.VarBytes;
+import io.walrus.node.task.ReusedArray;
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.WalException;
 import java.nio.BufferOverflowException;
@@ -50,13 +51,13 @@ final class BatchBlock {
     private static final int NEW_NUMBERING = 8;
     private static final int VERBATIM = 16;
 
-    /** Each thread that looks entries up keeps two arrays of up to this size. */
+    /** Each thread that looks entries up reuses two arrays of up to this size. */
     private static final int LOOKUP_BYTES_MAX = 128 << 10;
 
-    private static final ThreadLocal<BlockBuffers> LOOKUP_RECORDS =
-            ThreadLocal.withInitial(BlockBuffers::new);
-    private static final ThreadLocal<BlockBuffers> LOOKUP_ENTRY =
-            ThreadLocal.withInitial(BlockBuffers::new);
+    private static final ThreadLocal<ReusedArray> LOOKUP_RECORDS =
+            ThreadLocal.withInitial(ReusedArray::unplanned);
+    private static final ThreadLocal<ReusedArray> LOOKUP_ENTRY =
+            ThreadLocal.withInitial(ReusedArray::unplanned);
 
     private final StoredBlock stored;
     private final long firstOffset;
@@ -161,11 +162,11 @@ final class BatchBlock {
                 || Math.max(entryBytes, batch.plainBytes()) > LOOKUP_BYTES_MAX) {
             return false;
         }
-        ByteBuffer out = ByteBuffer.wrap(LOOKUP_ENTRY.get().scratch((int) entryBytes));
+        ByteBuffer out = ByteBuffer.wrap(LOOKUP_ENTRY.get().atLeast((int) entryBytes));
         Decoder entries;
         try {
             BlockCodec.requireLibrary(batch.codec());
-            entries = new Decoder(new SealedBatch(batch, LOOKUP_RECORDS.get()::scratch));
+            entries = new Decoder(new SealedBatch(batch, LOOKUP_RECORDS.get()::atLeast));
             long left = count;
             do {
                 entries.next(out.clear(), offset);

@@ -62,7 +62,9 @@ public final class DataApis {
 
     private CompletionStage<KafkaReply> produce(KafkaRequest request) {
         Decompression decompression =
-                decompressions.computeIfAbsent(Thread.currentThread(), loop -> new Decompression());
+                decompressions.computeIfAbsent(
+                        Thread.currentThread(),
+                        loop -> new Decompression(services.memory().newThreadBuffer()));
         return new Produce(services, request, decompression, pipelines).start();
     }
 }

@@ -3,6 +3,7 @@ package io.walrus.node.adapter.kafka.data;
 import io.walrus.internal.BatchCodec;
 import io.walrus.internal.NativeLibraries;
 import io.walrus.node.adapter.kafka.api.Codecs;
+import io.walrus.node.task.ReusedArray;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -36,8 +37,8 @@ final class Decompression {
 
     private static final int SNAPPY_FRAMING_BYTES = 16;
 
-    private final BufferSupplier codecBuffers = BufferSupplier.create();
-    private byte[] kept = new byte[FIRST_BYTES];
+    private final ReusedArray kept;
+    private int keptBytes = FIRST_BYTES;
 
     /** The size whose records are in {@link #kept}, so that they are decompressed only once. */
     private @Nullable Size sizeOfKept;
@@ -58,6 +59,10 @@ final class Decompression {
      */
     record Plain(ByteBuffer records, boolean isPortable) {}
 
+    Decompression(ReusedArray kept) {
+        this.kept = kept;
+    }
+
     /**
      * Measures the uncompressed records.
      *
@@ -74,7 +79,7 @@ final class Decompression {
                             throw new UnsupportedCompressionTypeException(advice);
                         });
         sizeOfKept = null;
-        Optional<ByteBuffer> plain = codecOf(batch).tryDecompress(stored, kept);
+        Optional<ByteBuffer> plain = codecOf(batch).tryDecompress(stored, kept.atLeast(keptBytes));
         long bytes;
         if (plain.isPresent()) {
             bytes = plain.get().remaining();
@@ -92,10 +97,11 @@ final class Decompression {
     }
 
     private long count(DefaultRecordBatch batch, int bytesMax) {
-        try (InputStream in = batch.recordInputStream(codecBuffers)) {
+        byte[] discarded = kept.atLeast(keptBytes);
+        try (InputStream in = streamOf(batch)) {
             long length = 0;
             int read;
-            while (length <= bytesMax && (read = in.read(kept)) >= 0) {
+            while (length <= bytesMax && (read = in.read(discarded)) >= 0) {
                 length += read;
             }
             return length;
@@ -109,19 +115,25 @@ final class Decompression {
         if (!batch.isCompressed()) {
             return new Plain(stored, true);
         }
-        if (size.equals(sizeOfKept)) {
-            return new Plain(ByteBuffer.wrap(kept, 0, size.bytes), true);
+        byte[] measured = kept.latest();
+        if (measured != null && size.equals(sizeOfKept)) {
+            return new Plain(ByteBuffer.wrap(measured, 0, size.bytes), true);
         }
         sizeOfKept = null;
-        if (size.bytes > kept.length && size.bytes <= KEPT_BYTES_MAX) {
-            kept = new byte[Math.min(KEPT_BYTES_MAX, size.bytes + size.bytes / 4)];
+        if (size.bytes > keptBytes && size.bytes <= KEPT_BYTES_MAX) {
+            keptBytes = Math.min(KEPT_BYTES_MAX, size.bytes + size.bytes / 4);
         }
-        byte[] bytes = size.bytes <= kept.length ? kept : new byte[size.bytes];
+        byte[] bytes = size.bytes <= keptBytes ? kept.atLeast(keptBytes) : new byte[size.bytes];
         return codecOf(batch)
                 .tryDecompress(stored, bytes)
                 .filter(plain -> plain.remaining() == size.bytes)
                 .map(plain -> new Plain(plain, true))
                 .orElseGet(() -> new Plain(readStream(batch, bytes, size), false));
+    }
+
+    /** Few batches need a stream, and a cache of its buffers would keep several MiB for lz4. */
+    private static InputStream streamOf(DefaultRecordBatch batch) throws IOException {
+        return batch.recordInputStream(BufferSupplier.NO_CACHING);
     }
 
     private static BatchCodec codecOf(DefaultRecordBatch batch) {
@@ -134,7 +146,7 @@ final class Decompression {
                     "this batch is damaged or needs the native code of snappy-java, which the node cannot load; "
                             + NativeLibraries.ADVICE);
         }
-        try (InputStream in = batch.recordInputStream(codecBuffers)) {
+        try (InputStream in = streamOf(batch)) {
             int length = in.readNBytes(bytes, 0, size.bytes);
             if (in.read() >= 0) {
                 throw new IOException("it is longer than it declares");

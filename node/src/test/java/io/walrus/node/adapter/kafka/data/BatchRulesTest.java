@@ -7,6 +7,7 @@ import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.task.DirectBuffers;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.node.task.ReusedArray;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -77,7 +78,7 @@ final class BatchRulesTest {
                 MemoryRecords.withRecords(
                         Compression.NONE, new SimpleRecord(1, (byte[]) null, null, headers));
         var rules = new BatchRules(limit(9 << 20), 0, 9 << 20, 9 << 20, NOW, true);
-        var decompression = new Decompression();
+        var decompression = new Decompression(ReusedArray.unplanned());
 
         assertThatThrownBy(
                         () ->

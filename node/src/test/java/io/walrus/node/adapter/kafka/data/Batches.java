@@ -6,6 +6,7 @@ import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.task.DirectBuffers;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
+import io.walrus.node.task.ReusedArray;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ final class Batches {
     static ProducedBatch produce(
             MemoryRecords records, Map<String, String> configs, boolean storesBatches) {
         var rules = new BatchRules(configs, 100_000, 1 << 20, 4 << 20, NOW_MILLIS, storesBatches);
-        var decompression = new Decompression();
+        var decompression = new Decompression(ReusedArray.unplanned());
         return ProducedBatch.Measured.of(records, rules, decompression)
                 .convert(rules, decompression);
     }
