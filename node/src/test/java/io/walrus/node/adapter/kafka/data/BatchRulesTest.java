@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.node.storage.read.RecordSink;
 import io.walrus.node.task.DirectBuffers;
+import io.walrus.node.task.ReusedArray;
 import io.walrus.protocol.RecordFormat;
 import io.walrus.protocol.TopicRecord;
-import io.walrus.node.task.ReusedArray;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
