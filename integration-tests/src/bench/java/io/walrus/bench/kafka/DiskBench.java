@@ -24,7 +24,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@code disk} suite writes to twelve partitions on a {@link LimitedDisk}. Walrus syncs every
+ * The {@code disk} suite writes to one topic on a {@link LimitedDisk}. Walrus syncs every
  * write, and Kafka runs once with and once without syncing. Each connection has one batch in
  * flight.
  */
@@ -47,12 +47,23 @@ public final class DiskBench {
      * @param isPaced whether the producers stay below the limit, and the row counts the device's
      *     bytes
      */
-    private record Row(String name, int records, boolean isPaced, Map<String, String> topic) {}
+    private record Row(
+            String name, int partitions, int records, boolean isPaced, Map<String, String> topic) {
+        Row(String name, int records, boolean isPaced, Map<String, String> topic) {
+            this(name, PARTITIONS, records, isPaced, topic);
+        }
+
+        /** Each partition has at least one. */
+        int connections() {
+            return isPaced ? partitions : Math.max(CONNECTIONS, partitions);
+        }
+    }
 
     private static final List<Row> ROWS =
             List.of(
                     new Row("disk-16k", 16, false, Map.of()),
                     new Row("disk-128k", 128, false, Map.of()),
+                    new Row("disk-16k-p100", 100, 16, false, Map.of()),
                     new Row("disk-written-16k", 16, true, Map.of()),
                     new Row("disk-written-128k", 128, true, Map.of()),
                     new Row("disk-rollovers", 128, false, Map.of("segment.bytes", "33554432")));
@@ -141,16 +152,16 @@ public final class DiskBench {
 
     /** Returns MB a second, or the device's bytes for each byte if the row is paced. */
     private double run(Server server, Row row, double seconds) throws Exception {
-        String topic = server.brokers().createTopic(PARTITIONS, row.topic());
+        String topic = server.brokers().createTopic(row.partitions(), row.topic());
         var producers = new ArrayList<PreparedProducer>();
         try {
             var random = new Random(1);
-            for (int i = 0; i < (row.isPaced() ? PARTITIONS : CONNECTIONS); i++) {
+            for (int i = 0; i < row.connections(); i++) {
                 producers.add(
                         new PreparedProducer(
                                 server.brokers().firstPort(),
                                 topic,
-                                i % PARTITIONS,
+                                i % row.partitions(),
                                 row.records(),
                                 random));
             }
