@@ -30,6 +30,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -61,6 +62,8 @@ final class Brokers implements AutoCloseable {
             return build == null ? "kafka" : build.name();
         }
     }
+
+    record Replica(int node, int partition) {}
 
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
@@ -323,12 +326,24 @@ final class Brokers implements AutoCloseable {
     }
 
     private LongStream replicaBytes(String topic) throws ExecutionException, InterruptedException {
+        return replicaSizes(topic).values().stream().mapToLong(Long::longValue);
+    }
+
+    Map<Replica, Long> replicaSizes(String topic) throws ExecutionException, InterruptedException {
         List<Integer> ids = IntStream.rangeClosed(1, nodes).boxed().toList();
-        return admin.describeLogDirs(ids).allDescriptions().get().values().stream()
-                .flatMap(dirs -> dirs.values().stream())
-                .flatMap(logDir -> logDir.replicaInfos().entrySet().stream())
-                .filter(replica -> replica.getKey().topic().equals(topic))
-                .mapToLong(replica -> replica.getValue().size());
+        Map<Replica, Long> sizes = new HashMap<>();
+        for (var node : admin.describeLogDirs(ids).allDescriptions().get().entrySet()) {
+            for (LogDirDescription logDir : node.getValue().values()) {
+                for (var replica : logDir.replicaInfos().entrySet()) {
+                    if (replica.getKey().topic().equals(topic)) {
+                        sizes.put(
+                                new Replica(node.getKey(), replica.getKey().partition()),
+                                replica.getValue().size());
+                    }
+                }
+            }
+        }
+        return sizes;
     }
 
     /** Returns the number of records in the topic, apart from those of {@link #createTopic}. */

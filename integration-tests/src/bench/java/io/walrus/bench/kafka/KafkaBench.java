@@ -100,7 +100,7 @@ public final class KafkaBench {
             return 2;
         }
         if (options.list) {
-            rows.forEach(row -> out.printf("%-22s %s%n", row.name(), row.measure().unit));
+            rows.forEach(row -> out.printf("%-24s %s%n", row.name(), row.measure().unit));
             return 0;
         }
         if (needsLink && !LimitedLink.isInUse()) {
@@ -139,6 +139,8 @@ public final class KafkaBench {
                 measureWarmServers(nodes, true);
             }
             measureOnOwnServers(Measure::isTyped, new TypedRows(options, this::report, progress));
+            measureOnOwnServers(
+                    Measure::isClusterCpuTime, new ClusterCpuRows(options, this::report, progress));
             for (Workload workload : workloads(row -> row.measure().needsNewServers())) {
                 for (int round = 0; round < options.rounds; round++) {
                     for (Brokers.Kind system : options.systems) {

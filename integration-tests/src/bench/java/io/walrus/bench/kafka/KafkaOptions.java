@@ -1,6 +1,7 @@
 package io.walrus.bench.kafka;
 
 import io.walrus.bench.Build;
+import io.walrus.bench.Comparisons;
 import io.walrus.bench.machine.WarmMemory;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ final class KafkaOptions {
               --seconds S           approximate duration of each run (2)
               --warmup S            load on each system before its first round (60)
               --record-bytes N      approximate size of a record (1024)
+              --rate N              records per second in the cluster-cpu rows (5000)
               --mib-max N           maximum payload that one run writes (768)
               --producer "K=V ..."  more producer properties
               --consumer "K=V ..."  more consumer properties
@@ -49,6 +51,7 @@ final class KafkaOptions {
     double seconds = 2;
     double warmupSeconds = 60;
     int recordBytes = 1024;
+    int recordsPerSecond = 5_000;
     int mibMax = 768;
     List<String> producerProperties = List.of();
     List<String> consumerProperties = List.of();
@@ -107,6 +110,7 @@ final class KafkaOptions {
             case "--seconds" -> seconds = Double.parseDouble(value);
             case "--warmup" -> warmupSeconds = Double.parseDouble(value);
             case "--record-bytes" -> recordBytes = Integer.parseInt(value);
+            case "--rate" -> recordsPerSecond = Comparisons.number(name, value);
             case "--mib-max" -> mibMax = Integer.parseInt(value);
             case "--producer" -> producerProperties = words(value);
             case "--consumer" -> consumerProperties = words(value);

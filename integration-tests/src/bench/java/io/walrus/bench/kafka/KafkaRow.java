@@ -9,6 +9,7 @@ record KafkaRow(Measure measure, Workload workload) {
 
     private static final String BYTES_UNIT = "network bytes per byte";
     private static final String CPU_UNIT = "ms of server CPU per GB";
+    private static final String CLUSTER_CPU_UNIT = "ms of cluster CPU per GB";
     private static final String RECORD_CPU_UNIT = "ns of CPU per record";
 
     /** The cluster and the topic that a run uses. */
@@ -28,6 +29,8 @@ record KafkaRow(Measure measure, Workload workload) {
         TYPED_READ("typed-read-cpu", RECORD_CPU_UNIT, 1),
         TYPED_READ_CLIENT("typed-read-client", RECORD_CPU_UNIT, Double.NaN),
         TYPED_READ_SERVER("typed-read-server", RECORD_CPU_UNIT, Double.NaN),
+        CLUSTER_COMPRESSED("cluster-cpu-compressed", CLUSTER_CPU_UNIT, 0.8),
+        CLUSTER_UNCOMPRESSED("cluster-cpu-uncompressed", CLUSTER_CPU_UNIT, Double.NaN),
         LINK_PRODUCE("link-produce-%3$s", "records/s", 1.1),
         LINK_CONSUME("link-consume-%3$s", "records/s", 1.1),
         BYTES_PRODUCE("bytes-produce-%3$s", BYTES_UNIT, 1.1),
@@ -96,6 +99,10 @@ record KafkaRow(Measure measure, Workload workload) {
             return nameFormat.startsWith("typed-");
         }
 
+        boolean isClusterCpuTime() {
+            return unit.equals(CLUSTER_CPU_UNIT);
+        }
+
         boolean isLookup() {
             return nameFormat.startsWith("time-lookup-");
         }
@@ -113,7 +120,7 @@ record KafkaRow(Measure measure, Workload workload) {
         }
 
         boolean hasTimedWarmUp() {
-            return !needsNewServers() && !isOfSealedData() && !isCpuTime() && !isTyped();
+            return !needsNewServers() && !isOfSealedData() && !isCpuTime() && !isTyped() && !isClusterCpuTime();
         }
 
         boolean isOfSealedData() {
@@ -171,6 +178,8 @@ record KafkaRow(Measure measure, Workload workload) {
         for (Measure measure : Measure.values()) {
             if (measure.isTyped()) {
                 rows.add(new KafkaRow(measure, TypedRows.WORKLOAD));
+            } else if (measure.isClusterCpuTime()) {
+                rows.add(new KafkaRow(measure, ClusterCpuRows.WORKLOAD));
             } else if (measure.isTransactional()) {
                 for (boolean isDurable : List.of(true, false)) {
                     for (int nodes : List.of(1, 3)) {

@@ -40,7 +40,7 @@ final class TypedRows implements KafkaBench.Family {
     @Override
     public void measure(List<Brokers> clusters) throws Exception {
         Map<Brokers, OrderClientProcess> clients = new HashMap<>();
-        try (var memory = new WarmMemory(1, progress)) {
+        try (var memory = WarmMemory.forRunsOf((long) records * Orders.JSON_BYTES, progress)) {
             for (Brokers brokers : clusters) {
                 clients.put(brokers, new OrderClientProcess(brokers, records, options));
             }

@@ -16,6 +16,11 @@
  *       to 12 partitions of one node, and read them once. {@code cpu} is the sum of {@code client}
  *       and {@code server}, which are whole processes without their JIT compilers. {@code allocated}
  *       is the client's heap. A run has 250,000 records for each of its {@code --seconds}.
+ *   <li>{@code cluster-cpu} has one producer send keyed events at {@code --rate} to 100 partitions
+ *       of three nodes, for five times {@code --seconds}, while one consumer follows them. It
+ *       divides the nodes' processor time, without their JIT compilers, by the size of the events.
+ *       {@code uncompressed} ends when all replicas have the events, and {@code compressed} when
+ *       Walrus has also sealed and compressed its segments.
  *   <li>{@code txn-commits} has one producer commit ten records at a time to one partition. {@code
  *       txn-p50} and {@code txn-p99} run from the call that commits ten stored records until a
  *       waiting {@code read_committed} consumer has them. {@code txn-produce} commits every 100 ms,

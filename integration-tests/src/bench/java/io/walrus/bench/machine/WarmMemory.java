@@ -49,9 +49,18 @@ public final class WarmMemory implements AutoCloseable {
      * enough.
      */
     public WarmMemory(int gib, PrintStream progress) throws IOException {
-        long asked = Files.exists(FREE_MEMORY) ? (long) gib << 30 : 0;
+        this(progress, (long) gib << 30);
+    }
+
+    /** Returns enough for runs that write this much. Touching a whole GiB can take seconds. */
+    public static WarmMemory forRunsOf(long bytes, PrintStream progress) throws IOException {
+        return new WarmMemory(progress, 2 * bytes + PIECE_BYTES);
+    }
+
+    private WarmMemory(PrintStream progress, long bytes) throws IOException {
+        long asked = Files.exists(FREE_MEMORY) ? bytes : 0;
         if (asked > 0 && asked + 2 * AHEAD_BYTES > freeBytes()) {
-            progress.printf("memory is not kept warm: %d GiB and two more must be free%n", gib);
+            progress.printf("memory is not kept warm: %d MiB and 2 GiB must be free%n", bytes >> 20);
             asked = 0;
         }
         // Outside of the heap a JVM takes as much as it may have in it, and what loads a node needs
