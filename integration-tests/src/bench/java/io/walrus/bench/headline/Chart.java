@@ -50,10 +50,13 @@ final class Chart {
         }
     }
 
-    static String of(List<Bar> bars) {
-        var sorted = new ArrayList<>(bars);
-        sorted.sort(Comparator.comparingDouble(bar -> -bar.lead().median()));
-        return new Chart(bars).draw(sorted);
+    /** Draws the first bars in their order, and then the others from the best to the worst. */
+    static String of(List<Bar> first, List<Bar> others) {
+        var bars = new ArrayList<>(first);
+        others.stream()
+                .sorted(Comparator.comparingDouble(bar -> -bar.lead().median()))
+                .forEach(bars::add);
+        return new Chart(bars).draw(bars);
     }
 
     private String draw(List<Bar> bars) {

@@ -7,14 +7,29 @@ import io.walrus.bench.headline.Section.Column;
 import java.util.List;
 
 /**
- * One line of the page, and one bar of the chart.
+ * One line of the page, and usually one bar of the chart.
  *
  * @param row the name of its samples
  * @param target the ratio to the first peer: a minimum for a rate, and otherwise a maximum
  */
-record Headline(Part part, String row, String title, String unit, double target) {
+record Headline(Part part, String row, String title, String unit, double target, InChart inChart) {
+    enum InChart {
+        /** At the top whatever its result, because it is what most users run. */
+        FIRST,
+        BY_RESULT,
+        /** The line only explains another one. */
+        ABSENT
+    }
+
     static final List<Headline> ALL =
             List.of(
+                    new Headline(Part.TYPED, "typed-append-cpu", "Typed append, CPU", "ns/record", 1).shown(InChart.FIRST),
+                    new Headline(Part.TYPED, "typed-append-client", "Typed append, client's CPU", "ns/record").shown(InChart.ABSENT),
+                    new Headline(Part.TYPED, "typed-append-server", "Typed append, server's CPU", "ns/record").shown(InChart.ABSENT),
+                    new Headline(Part.TYPED, "typed-append-allocated", "Typed append, allocation", "bytes/record", 2),
+                    new Headline(Part.TYPED, "typed-read-cpu", "Typed reader, CPU", "ns/record", 1),
+                    new Headline(Part.CLUSTER_CPU, "cluster-cpu-compressed", "Three nodes, CPU with compression", "ms/GB", 0.8).shown(InChart.FIRST),
+                    new Headline(Part.CLUSTER_CPU, "cluster-cpu-uncompressed", "Three nodes, CPU before compression", "ms/GB"),
                     new Headline(
                             Part.SERVERS_DURABLE,
                             "pipelined-durable: entries/s",
@@ -81,6 +96,7 @@ record Headline(Part part, String row, String title, String unit, double target)
                             "ms/GB",
                             1),
                     new Headline(Part.DISK, "disk-16k", "Cloud disk, batches of 16 kB", "MB/s"),
+                    new Headline(Part.DISK, "disk-16k-p100", "Cloud disk, 16 kB, 100 partitions", "MB/s"),
                     new Headline(Part.DISK, "disk-128k", "Cloud disk, batches of 128 kB", "MB/s"),
                     new Headline(
                             Part.DISK,
@@ -110,8 +126,18 @@ record Headline(Part part, String row, String title, String unit, double target)
         this(part, row, title, unit, Double.NaN);
     }
 
+    Headline(Part part, String row, String title, String unit, double target) {
+        this(part, row, title, unit, target, InChart.BY_RESULT);
+    }
+
+    private Headline shown(InChart place) {
+        return new Headline(part, row, title, unit, target, place);
+    }
+
     Section section() {
         return switch (part) {
+            case TYPED -> Section.TYPED;
+            case CLUSTER_CPU -> Section.CLUSTER;
             case SERVERS, SERVERS_DURABLE, START -> Section.SERVERS;
             case KAFKA_DURABLE, KAFKA -> Section.KAFKA;
             case DISK -> Section.DISK;

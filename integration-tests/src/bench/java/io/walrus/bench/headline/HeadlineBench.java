@@ -174,6 +174,9 @@ public final class HeadlineBench {
             Path target = isQuick ? saved : docs;
             page.write(samples, machine, target);
             progress.println("wrote the page and the chart in " + target);
+            if (!isQuick) {
+                page.updateQuotesIn(build.checkout().resolve("README.md"));
+            }
         } else {
             progress.println(
                     "the page is unchanged; to complete it, run --parts "

@@ -8,6 +8,9 @@ import java.util.Locale;
 
 /** One run of another suite. */
 enum Part {
+    TYPED("kafka --rows typed-*", "--rounds 5 --seconds 2 --warmup 60", 10),
+    /** Three brokers need minutes to compile their code on two cores. */
+    CLUSTER_CPU("kafka --rows cluster-cpu-*", "--rounds 3 --seconds 8 --warmup 170", 20),
     SERVERS(
             "servers --rows connections,consuming,end-to-end",
             "--rounds 5 --seconds 1 --warmup 10.5 --warm-gib 1",
@@ -31,7 +34,7 @@ enum Part {
             "--rounds 5 --seconds 1 --warmup 15 --mib-max 256",
             10,
             Tool.KCAT),
-    DISK("disk --rows disk-16k,disk-128k,disk-written-*", "--rounds 3 --seconds 3 --warmup 30", 9),
+    DISK("disk --rows disk-16k*,disk-128k,disk-written-*", "--rounds 3 --seconds 3 --warmup 30", 11),
     REPLICAS(
             "cluster --rows replicated-durable --first 2",
             "--rounds 3 --seconds 2 --warmup 45 --warm-gib 1",
@@ -98,6 +101,6 @@ enum Part {
 
     /** Clusters take too long to repeat for each build. */
     private List<Build> included(List<Build> baselines) {
-        return this == REPLICAS || this == FAILOVER ? List.of() : baselines;
+        return this == CLUSTER_CPU || this == REPLICAS || this == FAILOVER ? List.of() : baselines;
     }
 }

@@ -8,8 +8,10 @@ import java.util.List;
 
 /** A table of the page, and the systems that it compares. */
 enum Section {
+    TYPED(Column.WALRUS, Column.KAFKA),
+    CLUSTER(Column.WALRUS, Column.KAFKA),
     SERVERS(Column.WALRUS, new Column("redis", "Redis"), Column.NATS),
-    KAFKA(Column.WALRUS, new Column("kafka", "Kafka")),
+    KAFKA(Column.WALRUS, Column.KAFKA),
     DISK(
             Column.WALRUS,
             new Column("kafka", "Kafka, syncing"),
@@ -21,6 +23,7 @@ enum Section {
     /** A system's names in the samples and on the page. */
     record Column(String system, String title) {
         static final Column WALRUS = new Column(Build.CURRENT, "Walrus");
+        static final Column KAFKA = new Column("kafka", "Kafka");
         static final Column NATS = new Column("nats", "NATS");
     }
 
