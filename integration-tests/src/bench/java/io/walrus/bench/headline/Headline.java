@@ -23,13 +23,44 @@ record Headline(Part part, String row, String title, String unit, double target,
 
     static final List<Headline> ALL =
             List.of(
-                    new Headline(Part.TYPED, "typed-append-cpu", "Typed append, CPU", "ns/record", 1).shown(InChart.FIRST),
-                    new Headline(Part.TYPED, "typed-append-client", "Typed append, client's CPU", "ns/record").shown(InChart.ABSENT),
-                    new Headline(Part.TYPED, "typed-append-server", "Typed append, server's CPU", "ns/record").shown(InChart.ABSENT),
-                    new Headline(Part.TYPED, "typed-append-allocated", "Typed append, allocation", "bytes/record", 2),
+                    new Headline(
+                                    Part.TYPED,
+                                    "typed-append-cpu",
+                                    "Typed append, CPU",
+                                    "ns/record",
+                                    1)
+                            .shown(InChart.FIRST),
+                    new Headline(
+                                    Part.TYPED,
+                                    "typed-append-client",
+                                    "Typed append, client's CPU",
+                                    "ns/record")
+                            .shown(InChart.ABSENT),
+                    new Headline(
+                                    Part.TYPED,
+                                    "typed-append-server",
+                                    "Typed append, server's CPU",
+                                    "ns/record")
+                            .shown(InChart.ABSENT),
+                    new Headline(
+                            Part.TYPED,
+                            "typed-append-allocated",
+                            "Typed append, allocation",
+                            "bytes/record",
+                            2),
                     new Headline(Part.TYPED, "typed-read-cpu", "Typed reader, CPU", "ns/record", 1),
-                    new Headline(Part.CLUSTER_CPU, "cluster-cpu-compressed", "Three nodes, CPU with compression", "ms/GB", 0.8).shown(InChart.FIRST),
-                    new Headline(Part.CLUSTER_CPU, "cluster-cpu-uncompressed", "Three nodes, CPU before compression", "ms/GB"),
+                    new Headline(
+                                    Part.CLUSTER_CPU,
+                                    "cluster-cpu-compressed",
+                                    "Three nodes, CPU with compression",
+                                    "ms/GB",
+                                    0.8)
+                            .shown(InChart.FIRST),
+                    new Headline(
+                            Part.CLUSTER_CPU,
+                            "cluster-cpu-uncompressed",
+                            "Three nodes, CPU before compression",
+                            "ms/GB"),
                     new Headline(
                             Part.SERVERS_DURABLE,
                             "pipelined-durable: entries/s",
@@ -96,7 +127,11 @@ record Headline(Part part, String row, String title, String unit, double target,
                             "ms/GB",
                             1),
                     new Headline(Part.DISK, "disk-16k", "Cloud disk, batches of 16 kB", "MB/s"),
-                    new Headline(Part.DISK, "disk-16k-p100", "Cloud disk, 16 kB, 100 partitions", "MB/s"),
+                    new Headline(
+                            Part.DISK,
+                            "disk-16k-p100",
+                            "Cloud disk, 16 kB, 100 partitions",
+                            "MB/s"),
                     new Headline(Part.DISK, "disk-128k", "Cloud disk, batches of 128 kB", "MB/s"),
                     new Headline(
                             Part.DISK,

@@ -34,7 +34,10 @@ enum Part {
             "--rounds 5 --seconds 1 --warmup 15 --mib-max 256",
             10,
             Tool.KCAT),
-    DISK("disk --rows disk-16k*,disk-128k,disk-written-*", "--rounds 3 --seconds 3 --warmup 30", 11),
+    DISK(
+            "disk --rows disk-16k*,disk-128k,disk-written-*",
+            "--rounds 3 --seconds 3 --warmup 30",
+            11),
     REPLICAS(
             "cluster --rows replicated-durable --first 2",
             "--rounds 3 --seconds 2 --warmup 45 --warm-gib 1",

@@ -143,7 +143,8 @@ final class ClusterCpuRows implements KafkaBench.Family {
         while (true) {
             long done =
                     brokers.replicaSizes(topic).entrySet().stream()
-                            .mapToLong(now -> now.getValue() - before.getOrDefault(now.getKey(), 0L))
+                            .mapToLong(
+                                    now -> now.getValue() - before.getOrDefault(now.getKey(), 0L))
                             .filter(isDone)
                             .count();
             if (done == expected) {

@@ -24,9 +24,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@code disk} suite writes to one topic on a {@link LimitedDisk}. Walrus syncs every
- * write, and Kafka runs once with and once without syncing. Each connection has one batch in
- * flight.
+ * The {@code disk} suite writes to one topic on a {@link LimitedDisk}. Walrus syncs every write,
+ * and Kafka runs once with and once without syncing. Each connection has one batch in flight.
  */
 public final class DiskBench {
 

@@ -120,7 +120,11 @@ record KafkaRow(Measure measure, Workload workload) {
         }
 
         boolean hasTimedWarmUp() {
-            return !needsNewServers() && !isOfSealedData() && !isCpuTime() && !isTyped() && !isClusterCpuTime();
+            return !needsNewServers()
+                    && !isOfSealedData()
+                    && !isCpuTime()
+                    && !isTyped()
+                    && !isClusterCpuTime();
         }
 
         boolean isOfSealedData() {

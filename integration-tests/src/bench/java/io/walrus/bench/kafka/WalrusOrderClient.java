@@ -92,8 +92,7 @@ final class WalrusOrderClient implements OrderClient {
         }
 
         void start() {
-            TypedReader<String, Order> reader =
-                    topic.reader(new TopicReaderOptions());
+            TypedReader<String, Order> reader = topic.reader(new TopicReaderOptions());
             reader.exceptionHandler(done::tryFail).handler(entry -> add(entry, reader));
         }
 

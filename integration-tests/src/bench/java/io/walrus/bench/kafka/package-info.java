@@ -14,8 +14,9 @@
  *       uncompressed size of the events. These rows run first, after four rounds of warm-up.
  *   <li>{@code typed} has each system's own Java client append keyed objects of 200 bytes as JSON
  *       to 12 partitions of one node, and read them once. {@code cpu} is the sum of {@code client}
- *       and {@code server}, which are whole processes without their JIT compilers. {@code allocated}
- *       is the client's heap. A run has 250,000 records for each of its {@code --seconds}.
+ *       and {@code server}, which are whole processes without their JIT compilers. {@code
+ *       allocated} is the client's heap. A run has 250,000 records for each of its {@code
+ *       --seconds}.
  *   <li>{@code cluster-cpu} has one producer send keyed events at {@code --rate} to 100 partitions
  *       of three nodes, for five times {@code --seconds}, while one consumer follows them. It
  *       divides the nodes' processor time, without their JIT compilers, by the size of the events.

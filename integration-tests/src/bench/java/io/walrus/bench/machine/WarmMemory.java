@@ -60,7 +60,8 @@ public final class WarmMemory implements AutoCloseable {
     private WarmMemory(PrintStream progress, long bytes) throws IOException {
         long asked = Files.exists(FREE_MEMORY) ? bytes : 0;
         if (asked > 0 && asked + 2 * AHEAD_BYTES > freeBytes()) {
-            progress.printf("memory is not kept warm: %d MiB and 2 GiB must be free%n", bytes >> 20);
+            progress.printf(
+                    "memory is not kept warm: %d MiB and 2 GiB must be free%n", bytes >> 20);
             asked = 0;
         }
         // Outside of the heap a JVM takes as much as it may have in it, and what loads a node needs
