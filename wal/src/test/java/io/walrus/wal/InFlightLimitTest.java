@@ -24,6 +24,7 @@ final class InFlightLimitTest {
 
     private final CountDownLatch reached = new CountDownLatch(1);
     private final CountDownLatch held = new CountDownLatch(1);
+    private final CountDownLatch registered = new CountDownLatch(1);
     private volatile boolean holding;
     private final List<CompletableFuture<Long>> waiting = new ArrayList<>();
 
@@ -61,23 +62,8 @@ final class InFlightLimitTest {
     /** It may be acknowledged while the thread that tells is still at one before it. */
     @Test
     void underAWindowNoFutureOvertakesAnotherOfItsTopic() {
-        var registered = new CountDownLatch(1);
-        var flusherWaits =
-                new WalObserver() {
-                    @Override
-                    public void appended(String topic, int entries, long bytes) {
-                        if (Thread.currentThread().getName().contains("flusher")) {
-                            awaitQuietly(registered);
-                        }
-                    }
-                };
-        var window = FsyncPolicy.window(Duration.ofMillis(100));
-        var options = options().fsync(window).observer(flusherWaits);
-        try (Wal wal = Wal.open(options, new SimulatedDisk(1))) {
-            firstThatWaits(wal, "other").whenComplete((offset, failed) -> awaitQuietly(held));
-            registered.countDown();
-            CompletableFuture<Long> first = firstThatWaits(wal, TOPIC);
-            Awaitility.await().until(() -> isVisible(wal));
+        try (Wal wal = openWithWindow(options())) {
+            CompletableFuture<Long> first = holdUpCompletions(wal);
             for (int i = 0; i < 100; i++) {
                 waiting.add(append(wal, 10));
             }
@@ -88,6 +74,47 @@ final class InFlightLimitTest {
         } finally {
             held.countDown();
         }
+    }
+
+    @Test
+    void underAWindowFuturesThatWaitForTheirTurnCountTowardsTheLimit() {
+        try (Wal wal = openWithWindow(options().inFlight(20, 1 << 20))) {
+            try {
+                var unused = holdUpCompletions(wal);
+                for (int i = 1; i < 19; i++) {
+                    waiting.add(append(wal, 10));
+                }
+                WalException busy = refused(() -> List.of(append(wal, 10), append(wal, 10)));
+                assertThat(busy.kind()).isEqualTo(Kind.BUSY);
+            } finally {
+                held.countDown();
+            }
+            waiting.forEach(CompletableFuture::join);
+            assertThat(append(wal, 10).join()).isPositive();
+        }
+    }
+
+    private Wal openWithWindow(WalOptions options) {
+        var flusherWaits =
+                new WalObserver() {
+                    @Override
+                    public void appended(String topic, int entries, long bytes) {
+                        if (Thread.currentThread().getName().contains("flusher")) {
+                            awaitQuietly(registered);
+                        }
+                    }
+                };
+        var window = FsyncPolicy.window(Duration.ofMillis(100));
+        return Wal.open(options.fsync(window).observer(flusherWaits), new SimulatedDisk(1));
+    }
+
+    /** Returns the future of an append that is acknowledged, but cannot be completed yet. */
+    private CompletableFuture<Long> holdUpCompletions(Wal wal) {
+        firstThatWaits(wal, "other").whenComplete((offset, failed) -> awaitQuietly(held));
+        registered.countDown();
+        CompletableFuture<Long> first = firstThatWaits(wal, TOPIC);
+        Awaitility.await().until(() -> isVisible(wal));
+        return first;
     }
 
     /** Every append can be read, also if its future was not completed. */

@@ -130,7 +130,12 @@ public final class Stream implements FileIo.Ends {
             long first = nextOffset - body.count();
             if (engine.acks().isImmediate(this, first)) {
                 acked(nextOffset, body.count(), body.payloadBytes());
-                return completedInOrder(first);
+                if (openFutures.get() == 0) {
+                    return CompletableFuture.completedFuture(first);
+                }
+                CompletableFuture<Long> queued = completedInOrder(first, frameBytes);
+                waits = true;
+                return queued;
             }
             PendingCommit pending = PendingCommit.async(this, new CompletableFuture<>());
             pending.isQuick = isQuick;
@@ -182,12 +187,10 @@ public final class Stream implements FileIo.Ends {
      * Under {@code window()} an entry may be acknowledged while futures before it are not completed
      * yet.
      */
-    private CompletableFuture<Long> completedInOrder(long first) {
-        if (openFutures.get() == 0) {
-            return CompletableFuture.completedFuture(first);
-        }
+    private CompletableFuture<Long> completedInOrder(long first, int frameBytes) {
         PendingCommit pending = PendingCommit.async(this, new CompletableFuture<>());
         pending.result = first;
+        pending.frameBytes = frameBytes;
         pending.settle(null);
         openFutures.incrementAndGet();
         engine.completer().complete(pending);
