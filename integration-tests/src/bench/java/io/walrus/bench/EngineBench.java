@@ -2,6 +2,7 @@ package io.walrus.bench;
 
 import io.walrus.bench.aging.AgingBench;
 import io.walrus.bench.child.Findings;
+import io.walrus.bench.compression.CompressionBench;
 import io.walrus.bench.engine.Engines;
 import io.walrus.bench.headline.HeadlineBench;
 import io.walrus.bench.kafka.DiskBench;
@@ -83,6 +84,9 @@ public final class EngineBench {
         }
         if (args.length > 0 && args[0].equals("tiering")) {
             System.exit(TieringBench.run(args, System.out, System.err));
+        }
+        if (args.length > 0 && args[0].equals("compression")) {
+            System.exit(CompressionBench.run(args, System.out, System.err));
         }
         if (args.length > 0 && args[0].equals("sick")) {
             System.exit(SickBench.run(args, System.out, System.err));
