@@ -77,7 +77,9 @@ public final class CompressionBench {
     }
 
     private BenchCluster.Setup setup() {
-        return new BenchCluster.Setup(dir, results, jvmFlags, Duration.ofMinutes(2));
+        // A compiler thread that ended would take its CPU time out of the compilers' sum.
+        String flags = "-XX:-UseDynamicNumberOfCompilerThreads " + jvmFlags;
+        return new BenchCluster.Setup(dir, results, flags, Duration.ofMinutes(2));
     }
 
     private void set(String name, String value) {

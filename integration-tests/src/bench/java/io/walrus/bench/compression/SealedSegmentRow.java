@@ -14,6 +14,8 @@ import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.protocol.Command;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -27,12 +29,13 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 /**
  * A Kafka producer fills one segment with uncompressed JSON records, and the segment is sealed. The
  * row counts the CPU time of the three node processes from the rollover until all replicas are
- * compressed, less what they use in as much idle time. The reference compresses the same values
+ * compressed, less what they use in as much idle time, apart from compiling. The reference compresses the same values
  * with zstd, at the nodes' level and in blocks of their size.
  */
 final class SealedSegmentRow {
 
     private static final Figure CPU = new Figure("CPU seconds per GB", 3);
+    private static final Figure WARM_CPU = new Figure("the same without the JIT compiler");
     private static final Figure SIZE = new Figure("compressed MB per GB, for one replica");
     private static final Figure COPIED = new Figure("MB per GB that the nodes send each other");
     private static final Figure DELAY = new Figure("seconds until all replicas are compressed");
@@ -50,6 +53,16 @@ final class SealedSegmentRow {
 
     /** The records recur only after many blocks, so that does not help compression. */
     private static final int DISTINCT_BYTES = 8 << 20;
+
+    /** The elapsed time, and the CPU time of all nodes' JIT compilers and other threads. */
+    private record Clocks(long nanos, long compilerNanos, long workNanos) {
+        Clocks since(Clocks start) {
+            return new Clocks(
+                    nanos - start.nanos,
+                    compilerNanos - start.compilerNanos,
+                    workNanos - start.workNanos);
+        }
+    }
 
     private final CompressionBench options;
     private final BenchCluster cluster;
@@ -126,21 +139,27 @@ final class SealedSegmentRow {
         }
         long nanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - startNanos;
         comparison.add(CPU, REFERENCE, perGb(nanos / 1e9));
+        comparison.add(WARM_CPU, REFERENCE, perGb(nanos / 1e9));
         comparison.add(SIZE, REFERENCE, perGb(compressedBytes / 1e6));
     }
 
     private void measureCluster() throws Exception {
         long output = cluster.sum(OUTPUT);
         long copied = copiedBytes();
-        double idleShare = idleShare();
-        long startNanos = System.nanoTime();
-        long cpuNanos = cpuNanos();
+        Clocks beforeIdle = clocks();
+        for (int i = 0; i < IDLE_POLLS; i++) {
+            poll();
+        }
+        Clocks start = clocks();
         long doneNanos = compressInCluster();
-        double busyNanos = cpuNanos() - cpuNanos - idleShare * (System.nanoTime() - startNanos);
-        comparison.add(CPU, SUBJECT, perGb(busyNanos / 1e9));
+        Clocks busy = clocks().since(start);
+        Clocks idle = start.since(beforeIdle);
+        double warmNanos = busy.workNanos - (double) idle.workNanos * busy.nanos / idle.nanos;
+        comparison.add(CPU, SUBJECT, perGb((warmNanos + busy.compilerNanos) / 1e9));
+        comparison.add(WARM_CPU, SUBJECT, perGb(warmNanos / 1e9));
         comparison.add(SIZE, SUBJECT, perGb((cluster.sum(OUTPUT) - output) / 1e6 / NODES));
         comparison.add(COPIED, SUBJECT, perGb((copiedBytes() - copied) / 1e6));
-        comparison.add(DELAY, SUBJECT, (doneNanos - startNanos) / 1e9);
+        comparison.add(DELAY, SUBJECT, (doneNanos - start.nanos) / 1e9);
     }
 
     /** Returns when the last replica was compressed, after a pause for the deletion of files. */
@@ -159,16 +178,6 @@ final class SealedSegmentRow {
         return doneNanos;
     }
 
-    /** The processors that idle nodes use while they are polled. */
-    private double idleShare() throws Exception {
-        long startNanos = System.nanoTime();
-        long cpuNanos = cpuNanos();
-        for (int i = 0; i < IDLE_POLLS; i++) {
-            poll();
-        }
-        return (double) (cpuNanos() - cpuNanos) / (System.nanoTime() - startNanos);
-    }
-
     private long poll() throws Exception {
         Thread.sleep(POLL_MILLIS);
         return cluster.sum(INPUT);
@@ -183,10 +192,29 @@ final class SealedSegmentRow {
         return cluster.probe(0).get("/metrics").contains(name);
     }
 
-    private long cpuNanos() {
-        return cluster.processes().stream()
-                .mapToLong(process -> process.info().totalCpuDuration().orElseThrow().toNanos())
-                .sum();
+    private Clocks clocks() throws IOException {
+        long allNanos = 0;
+        long compilerNanos = 0;
+        for (ProcessHandle node : cluster.processes()) {
+            allNanos += node.info().totalCpuDuration().orElseThrow().toNanos();
+            Path threads = Path.of("/proc", Long.toString(node.pid()), "task");
+            try (var all = Files.newDirectoryStream(threads)) {
+                for (Path thread : all) {
+                    compilerNanos += compilerNanosOf(thread);
+                }
+            }
+        }
+        return new Clocks(System.nanoTime(), compilerNanos, allNanos - compilerNanos);
+    }
+
+    private static long compilerNanosOf(Path thread) {
+        try {
+            return Files.readString(thread.resolve("comm")).contains(" Compiler")
+                    ? Long.parseLong(Files.readString(thread.resolve("schedstat")).split(" ", 2)[0])
+                    : 0;
+        } catch (IOException ended) {
+            return 0;
+        }
     }
 
     private double perGb(double amount) {
