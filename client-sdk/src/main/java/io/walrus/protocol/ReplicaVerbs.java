@@ -3,6 +3,7 @@ package io.walrus.protocol;
 import io.walrus.protocol.Verb.Access;
 import io.walrus.protocol.Verb.Effect;
 import io.walrus.protocol.Verb.Group;
+import io.walrus.protocol.internal.AskPacking;
 import io.walrus.protocol.internal.Checks;
 import io.walrus.protocol.internal.Checks.Acl;
 import io.walrus.protocol.internal.Checks.Audit;
@@ -259,6 +260,19 @@ final class ReplicaVerbs {
                                     .number(it.generation())
                                     .number(it.from())
                                     .number(it.end()));
+
+    static final VerbRow<AskPacking> PACKING =
+            new VerbRow<>(
+                    AskPacking.class,
+                    Effect.NONE,
+                    Group.REPLICATE,
+                    new Routing(Scope.PARTITION, Order.SERIAL, Lane.DIRECT),
+                    Access.NODES,
+                    new Checks(Acl.NODES, Audit.NONE, Listing.NONE, Margin.ALLOWED),
+                    ReplyForm.JSON,
+                    "PACKING <topic> <segment>",
+                    in -> new AskPacking(in.name(), in.integer()),
+                    (it, out) -> out.number(it.segment()));
 
     private ReplicaVerbs() {}
 }

@@ -688,6 +688,10 @@ public enum Verb {
     /**
      * @hidden
      */
+    PACKING(ReplicaVerbs.PACKING),
+    /**
+     * @hidden
+     */
     QUIESCE(CursorVerbs.QUIESCE),
     /**
      * @hidden

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.Wire.Collected;
+import io.walrus.protocol.internal.AskPacking;
 import io.walrus.protocol.internal.Field;
 import io.walrus.protocol.internal.Fields;
 import io.walrus.protocol.internal.HashEntries;
@@ -368,6 +369,7 @@ class RoundTripTest {
                         .as(KafkaCommand.KafkaGroup::new),
                 Combinators.combine(topic, segment).as(RecordCommand.Producers::new),
                 Combinators.combine(topic, segment).as(RollSegment::new),
+                Combinators.combine(topic, segment).as(AskPacking::new),
                 Combinators.combine(topic, segment)
                         .as((name, number) -> new HashEntries(name, number, 2, 3, 4)),
                 Combinators.combine(topic, segment, offset)

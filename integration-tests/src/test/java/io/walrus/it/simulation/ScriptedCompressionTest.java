@@ -65,7 +65,7 @@ final class ScriptedCompressionTest {
                     script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     time.runFor(5_000);
                     assertThat(isPacked(script, tight)).isFalse();
-                    assertThat(report(tight)).isEqualTo(new PackReport(1, 0, 0, 0, 0, 1));
+                    assertThat(report(tight)).isEqualTo(new PackReport(1, 0, 0, 0, 0, 0, 1));
 
                     tight.disk().heal();
 

@@ -36,6 +36,11 @@ public final class Pace {
             this.speedupMax = speedupMax;
         }
 
+        /** The lowest rate at which the work runs. */
+        public double slowest(long nominalBytesPerSecond) {
+            return nominalBytesPerSecond / slowdownMax;
+        }
+
         /** Uploads and deletions free space, so they continue on a saturated disk. */
         private boolean givesWay() {
             return this != TRANSFER && this != DELETION;

@@ -8,12 +8,14 @@ import io.walrus.node.routing.ReplyCodecs;
 import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.routing.wait.Watches;
 import io.walrus.node.segment.replica.ReplicaRequests;
+import io.walrus.node.segment.replica.SegmentPacker;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.AskPacking;
 import io.walrus.protocol.internal.HashEntries;
 import io.walrus.protocol.internal.KnownFields;
 import java.util.Optional;
@@ -25,10 +27,13 @@ import java.util.function.Supplier;
 public final class ReplicaHandlers implements VerbTable.Feature {
 
     private final ReplicaRequests replicas;
+    private final SegmentPacker packer;
     private final Waiters waiters;
     private final Watches watches;
 
-    public ReplicaHandlers(ReplicaRequests replicas, Waiters waiters, Watches watches) {
+    public ReplicaHandlers(
+            ReplicaRequests replicas, SegmentPacker packer, Waiters waiters, Watches watches) {
+        this.packer = packer;
         this.replicas = replicas;
         this.waiters = waiters;
         this.watches = watches;
@@ -44,6 +49,7 @@ public final class ReplicaHandlers implements VerbTable.Feature {
         verbs.routed(GenerationCommand.Blocks.class, this::blocks);
         verbs.routed(Command.Raw.class, this::raw);
         verbs.routed(HashEntries.class, this::hash);
+        verbs.routed(AskPacking.class, this::packing);
         verbs.routed(RecordCommand.Producers.class, this::producers);
     }
 
@@ -127,6 +133,11 @@ public final class ReplicaHandlers implements VerbTable.Feature {
                 held,
                 () -> replicas.hash(held, asked.from(), asked.end()),
                 ReplyCodecs::report);
+    }
+
+    private void packing(TopicMetadata topic, AskPacking asked, Call<Reply> call) {
+        StoredSegment held = segment(topic, asked.segment());
+        answer(call, held, () -> replicas.ifSealed(held, packer::status), ReplyCodecs::report);
     }
 
     private void producers(TopicMetadata topic, RecordCommand.Producers asked, Call<Reply> call) {

@@ -304,7 +304,12 @@ public final class DataPlaneWiring {
         var load = new AppendLoad(scheduler, store::appendedBytes, store.saturation()::isSaturated);
         var packer =
                 new SegmentPacker(
-                        self, metadata, store, memory.budget(NodeMemory.Use.BACKGROUND), load);
+                        self,
+                        metadata,
+                        store,
+                        replication.packingPeers(),
+                        memory.budget(NodeMemory.Use.BACKGROUND),
+                        load);
 
         var tieringNode =
                 new TieringNode(
@@ -466,7 +471,7 @@ public final class DataPlaneWiring {
                 new TopicHandlers(dataPlane, store, rollover, changes, removals),
                 new RetentionHandlers(metadata, changes, retention, removals, sizes),
                 new Previews(metadata, router, dataPlane, trims, cleaner::preview, scheduler),
-                new ReplicaHandlers(replication.requests(), waiters, watches),
+                new ReplicaHandlers(replication.requests(), packer, waiters, watches),
                 new ScrubHandlers(metadata, peers, scrubber, scheduler),
                 new OwnershipHandlers(registration, witnesses),
                 new SetAsideHandlers(metadata, store.setAside()),

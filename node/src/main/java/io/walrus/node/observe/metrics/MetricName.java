@@ -53,6 +53,9 @@ enum MetricName {
     COMPRESSION_OUTPUT_BYTES_TOTAL(
             "Size of the compressed segments after compression",
             node -> node.packing().storedBytes()),
+    COMPRESSION_COPIED_BYTES_TOTAL(
+            "Compressed data that this node copied from the replica that compressed it",
+            node -> node.packing().copiedBytes()),
     COMPRESSION_SKIPPED_SEGMENTS_TOTAL(
             "Segments left alone because they do not compress",
             node -> node.packing().incompressibleSegments()),

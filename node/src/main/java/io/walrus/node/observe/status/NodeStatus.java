@@ -124,7 +124,7 @@ public interface NodeStatus {
 
     /** What this node has compressed since it started. */
     default PackReport packing() {
-        return new PackReport(0, 0, 0, 0, 0, 0);
+        return new PackReport(0, 0, 0, 0, 0, 0, 0);
     }
 
     /** The disk space of this node's key indexes. */

@@ -24,6 +24,7 @@ import io.walrus.protocol.Command;
 import io.walrus.protocol.GenerationCommand;
 import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.internal.AskPacking;
 import io.walrus.protocol.internal.Fields;
 import io.walrus.protocol.internal.HashEntries;
 import io.walrus.protocol.internal.KnownFields;
@@ -210,12 +211,17 @@ final class ReplicaLinks {
         var request =
                 new HashEntries(
                         segment.topic().name(), segment.number(), segment.generation(), from, end);
-        return ask(node, segment, request)
-                .thenApply(
-                        reply ->
-                                ReportJson.read(
-                                        JsonText.parseObject(((Reply.Json) reply).text()),
-                                        EntryHashes.class));
+        return ask(node, segment, request).thenApply(reply -> reportIn(reply, EntryHashes.class));
+    }
+
+    /** Asks another node whether it compresses its copy of a sealed segment. */
+    CompletionStage<PackingStatus> packing(int node, StoredSegment segment) {
+        return ask(node, segment, new AskPacking(segment.topic().name(), segment.number()))
+                .thenApply(reply -> reportIn(reply, PackingStatus.class));
+    }
+
+    private static <T extends Record> T reportIn(Reply reply, Class<T> type) {
+        return ReportJson.read(JsonText.parseObject(((Reply.Json) reply).text()), type);
     }
 
     /** Reads entries from another node. */

@@ -295,6 +295,16 @@ public final class ReplicaRequests implements ReplicaLinks.Local {
                 held -> store.onWorker(() -> store.scrubs().hash(held, from, end)));
     }
 
+    /** Answers once this node knows of the seal, which the sender may have seen first. */
+    public <T> CompletionStage<T> ifSealed(
+            StoredSegment segment, Function<StoredSegment, T> answer) {
+        return ifSegment(
+                segment,
+                known -> known.state() == SegmentState.SEALED,
+                held -> CompletableFuture.completedStage(answer.apply(held)),
+                catchUps::next);
+    }
+
     /** Also accepts a generation that is not published yet. */
     private <T> CompletionStage<T> ifGeneration(
             StoredSegment held, Function<StoredSegment, CompletionStage<T>> work) {

@@ -224,6 +224,11 @@ public final class Replication implements Replicas, MaintainedPart {
         return comparison;
     }
 
+    /** Lets this node share the compression of sealed segments with their other replicas. */
+    public PackingPeers packingPeers() {
+        return new PackingPeers(store, links, copier.pieces(), liveNodes);
+    }
+
     /** Answers what other nodes ask about the replicas here. */
     public ReplicaRequests requests() {
         return requests;

@@ -10,12 +10,17 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.metadata.ViewChange;
 import io.walrus.metadata.lease.LeaseHolder;
+import io.walrus.node.segment.replica.PackingStatus.State;
 import io.walrus.node.storage.SegmentStore;
+import io.walrus.node.storage.copy.HashJob;
 import io.walrus.node.storage.copy.PackJob;
 import io.walrus.node.storage.copy.SegmentJob;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.packed.PackReport;
+import io.walrus.node.storage.packed.PackedProof;
+import io.walrus.node.storage.packed.PackedSegment;
+import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.task.AppendLoad;
 import io.walrus.node.task.Backoff;
 import io.walrus.node.task.JobOutcomes;
@@ -26,6 +31,7 @@ import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Stages;
 import io.walrus.wal.WalOptions;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +41,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +49,10 @@ import org.jspecify.annotations.Nullable;
  * as it is gets a description instead, even if compression is off. It learns of them from the
  * changes of the metadata, the first of which names all topics.
  *
- * <p>Any thread may call; nothing blocks. The lock guards the queue and the counters.
+ * <p>Usually one replica compresses a segment, and the others copy its blocks ({@link PackingPlan},
+ * {@link PackedReplacement}). A segment that waits for another node does not hold up the others.
+ *
+ * <p>Any thread may call; nothing blocks. The lock guards the queues and the counters.
  */
 public final class SegmentPacker extends JobRunner {
 
@@ -63,6 +73,15 @@ public final class SegmentPacker extends JobRunner {
     /** About twice what a job needs for its blocks and its output. */
     private static final long MEMORY_BYTES_PER_JOB = 2 << 20;
 
+    /** How soon a node asks again whether another has finished a segment. */
+    private static final long ASK_MILLIS = 200;
+
+    /**
+     * A replica that copies the blocks needs a fraction of the CPU time. Counting only half of what
+     * it hashes leaves time for the blocks, so that it frees its disk as fast as one that packs.
+     */
+    private static final int HASHING_SPEEDUP = 2;
+
     private enum Work {
         PACK,
         DESCRIBE,
@@ -75,6 +94,7 @@ public final class SegmentPacker extends JobRunner {
     private final LeaseHolder self;
     private final MetadataService metadata;
     private final SegmentStore store;
+    private final PackingPeers peers;
     private final MemoryBudget memory;
     private final boolean isEnabled;
     private final Pace pace;
@@ -83,9 +103,21 @@ public final class SegmentPacker extends JobRunner {
     /** The first ones are being packed. */
     private final Set<StoredSegment> pending = new LinkedHashSet<>();
 
+    /** The segments that wait for another node, each with the time to ask again, in that order. */
+    private final Map<StoredSegment, Long> waiting = new LinkedHashMap<>();
+
+    /** The segments for which this node has asked the other replicas. */
+    private final Map<StoredSegment, PackedReplacement> replacements = new ConcurrentHashMap<>();
+
+    private final Map<StoredSegment, PackJob> packing = new ConcurrentHashMap<>();
+
+    /** No other replica should wait for a segment whose last attempt here has failed. */
+    private final Set<StoredSegment> failed = ConcurrentHashMap.newKeySet();
+
     private long packedSegments;
     private long logicalBytes;
     private long storedBytes;
+    private long copiedBytes;
     private long incompressibleSegments;
     private long failures;
 
@@ -93,6 +125,7 @@ public final class SegmentPacker extends JobRunner {
             LeaseHolder self,
             MetadataService metadata,
             SegmentStore store,
+            PackingPeers peers,
             MemoryBudget memory,
             AppendLoad load) {
         super(
@@ -106,6 +139,7 @@ public final class SegmentPacker extends JobRunner {
         this.self = self;
         this.metadata = metadata;
         this.store = store;
+        this.peers = peers;
         this.memory = memory;
         this.isEnabled = bytesPerSecond > 0;
         this.pace =
@@ -129,12 +163,46 @@ public final class SegmentPacker extends JobRunner {
 
     public synchronized PackReport report() {
         return new PackReport(
-                pending.size(),
+                pending.size() + waiting.size(),
                 packedSegments,
                 logicalBytes,
                 storedBytes,
+                copiedBytes,
                 incompressibleSegments,
                 failures);
+    }
+
+    /** Tells another replica whether this node has blocks for it, or will have. */
+    public PackingStatus status(StoredSegment segment) {
+        PackedSegments packed = store.packed();
+        // In this order, a segment that is being finished cannot seem to be abandoned.
+        PackJob job = packing.get(segment);
+        boolean isQueued = willPack(segment);
+        Optional<PackedProof> proof =
+                Optional.ofNullable(packed.find(segment)).flatMap(PackedSegment::proof);
+        if (store.replicas().isDamaged(segment)) {
+            return PackingStatus.NONE;
+        }
+        if (proof.isPresent()) {
+            return new PackingStatus(
+                    State.PACKED,
+                    true,
+                    proof.get().blockBytes(),
+                    packed.hasZstd(),
+                    proof.get().value());
+        }
+        return new PackingStatus(
+                job != null ? State.PACKING : isQueued ? State.QUEUED : State.NONE,
+                job != null && job.isCompressible(),
+                packed.blockBytesOf(segment),
+                packed.hasZstd(),
+                0);
+    }
+
+    private boolean willPack(StoredSegment segment) {
+        return !failed.contains(segment)
+                && store.writeFault().isEmpty()
+                && taskFor(segment).filter(task -> task.work() == Work.PACK).isPresent();
     }
 
     private boolean isAllowed(ClusterMetadata view, TopicMetadata topic) {
@@ -192,7 +260,7 @@ public final class SegmentPacker extends JobRunner {
 
     @Override
     protected boolean concerns(String all) {
-        return firstDue().isPresent();
+        return report().pendingSegments() > 0;
     }
 
     /** Each segment reports its own attempts, so that another's success cannot hide its failure. */
@@ -203,10 +271,15 @@ public final class SegmentPacker extends JobRunner {
 
     @Override
     protected CompletionStage<Long> takeTurn(String all) {
-        StoredSegment segment = firstDue().orElseThrow();
+        long nextAskMillis = resumeWaiting();
+        StoredSegment segment = firstDue().orElse(null);
+        if (segment == null) {
+            return postpone(until(nextAskMillis));
+        }
         Optional<Task> task = taskFor(segment);
         if (task.isEmpty()) {
             dequeue(segment);
+            forgetAttempts(segment);
             return after(0);
         }
         List<Task> others = tasksBeside(task.get());
@@ -244,11 +317,16 @@ public final class SegmentPacker extends JobRunner {
                         segment.topic().name(),
                         () -> taskFor(segment).isPresent(),
                         () -> run(task, isFirst))
-                .handle((done, failure) -> afterAttempt(segment, failure));
+                .handle(
+                        (isWaiting, failure) ->
+                                afterAttempt(segment, failure == null && isWaiting, failure));
     }
 
-    /** A follower may not have heard of the seal, and must not store further entries. */
-    private CompletionStage<Void> run(Task task, boolean isFirst) {
+    /**
+     * Completes with whether the segment waits for another node. A follower may not have heard of
+     * the seal, and must not store further entries.
+     */
+    private CompletionStage<Boolean> run(Task task, boolean isFirst) {
         StoredSegment segment = task.segment();
         long count = task.count();
         CompletionStage<Void> sealed =
@@ -257,13 +335,94 @@ public final class SegmentPacker extends JobRunner {
                         : store.writers()
                                 .fence(segment)
                                 .thenCompose(fenced -> store.replicas().seal(segment, count));
+        return sealed.thenCompose(done -> requireRoom(task))
+                .thenCompose(
+                        done ->
+                                isShared(task)
+                                        ? share(task, isFirst)
+                                        : runHere(task, isFirst).thenApply(ended -> false));
+    }
+
+    private boolean isShared(Task task) {
+        return task.work() == Work.PACK
+                && !store.packed().isPacked(task.segment())
+                && peers.isShared(task.segment());
+    }
+
+    private CompletionStage<Boolean> share(Task task, boolean isFirst) {
+        PackedReplacement replacement = replacementFor(task);
+        long waitedMillis = nowMillis() - replacement.sinceMillis();
+        return peers.plan(task.segment(), replacement.triedSources(), waitedMillis)
+                .thenCompose(plan -> follow(plan, task, replacement, isFirst));
+    }
+
+    /** What is known about an original that has since been replaced no longer counts. */
+    private PackedReplacement replacementFor(Task task) {
+        return replacements.compute(
+                task.segment(),
+                (segment, known) ->
+                        known == null || known.isClosed()
+                                ? new PackedReplacement(
+                                        store, peers, segment, task.count(), nowMillis())
+                                : known);
+    }
+
+    private CompletionStage<Boolean> follow(
+            PackingPlan plan, Task task, PackedReplacement replacement, boolean isFirst) {
+        if (plan instanceof PackingPlan.Copy copy) {
+            return runSteps(task, replacement.hashing())
+                    .thenCompose(hashed -> copy(task, replacement, copy))
+                    .thenApply(ended -> false);
+        }
+        if (plan instanceof PackingPlan.Wait wait) {
+            return wait.expectsBlocks()
+                    ? runSteps(task, replacement.hashing()).thenApply(hashed -> true)
+                    : CompletableFuture.completedStage(true);
+        }
+        return runHere(task, isFirst).thenApply(ended -> false);
+    }
+
+    /** If the blocks cannot be used, the next attempt chooses another plan. */
+    private CompletionStage<Void> copy(
+            Task task, PackedReplacement replacement, PackingPlan.Copy plan) {
+        if (replacement.hashing().isRunning()) {
+            return CompletableFuture.completedStage(null);
+        }
+        Reservation reserved = memory.newReservation();
+        reserved.resize(Math.min(MEMORY_BYTES_PER_JOB, store.packed().storedBytes(task.segment())));
+        return replacement
+                .copy(plan, () -> requireCurrent(task), this::afterCopying)
+                .thenAccept(
+                        logical -> logical.ifPresent(bytes -> countPacked(task.segment(), bytes)))
+                .whenComplete((done, failure) -> reserved.close());
+    }
+
+    private void requireCurrent(Task task) {
+        if (!isCurrent(task)) {
+            throw new IllegalStateException(task.segment() + " no longer needs to be compressed");
+        }
+        requireRoomFor(0);
+    }
+
+    private boolean isCurrent(Task task) {
+        return taskFor(task.segment()).equals(Optional.of(task));
+    }
+
+    private CompletionStage<Void> afterCopying(long bytes) {
+        synchronized (this) {
+            copiedBytes += bytes;
+        }
+        return outcomes.progress().during(pace.after(bytes));
+    }
+
+    private CompletionStage<Void> runHere(Task task, boolean isFirst) {
+        StoredSegment segment = task.segment();
         Reservation reserved = memory.newReservation();
         SegmentJob job =
                 task.work() == Work.PACK
-                        ? store.packJob(segment, count, reserved).mayExceedBudget(isFirst)
-                        : store.replicas().describeJob(segment, count);
-        return sealed.thenCompose(done -> requireRoom(task))
-                .thenCompose(done -> runSteps(task, job))
+                        ? packJob(task, reserved).mayExceedBudget(isFirst)
+                        : store.replicas().describeJob(segment, task.count());
+        return runSteps(task, job)
                 .exceptionallyCompose(
                         failure ->
                                 close(job)
@@ -271,7 +430,17 @@ public final class SegmentPacker extends JobRunner {
                                                 done -> CompletableFuture.failedStage(failure)))
                 .thenCompose(done -> close(job))
                 .thenRun(() -> record(segment, job))
-                .whenComplete((done, failure) -> reserved.close());
+                .whenComplete(
+                        (done, failure) -> {
+                            packing.remove(segment);
+                            reserved.close();
+                        });
+    }
+
+    private PackJob packJob(Task task, Reservation reserved) {
+        PackJob job = store.packJob(task.segment(), task.count(), reserved).share(isShared(task));
+        packing.put(task.segment(), job);
+        return job;
     }
 
     /** Both forms and a preallocated file exist for a while, and appends must not lack space. */
@@ -301,14 +470,15 @@ public final class SegmentPacker extends JobRunner {
 
     /** Returns the pause after the step, which completes with whether another step follows. */
     private CompletionStage<Boolean> step(Task task, SegmentJob job) {
-        if (!job.isRunning() || !taskFor(task.segment()).equals(Optional.of(task))) {
+        if (!job.isRunning() || !isCurrent(task)) {
             return CompletableFuture.completedStage(false);
         }
         requireRoomFor(0);
         long readBytes = job.step();
+        long countedBytes = job instanceof HashJob ? readBytes / HASHING_SPEEDUP : readBytes;
         long syncBytes = (long) BLOCKS_PER_SYNC * store.packOptions().blockBytes();
         return outcomes.progress()
-                .during(pace.after(readBytes > 0 ? readBytes : syncBytes))
+                .during(pace.after(readBytes > 0 ? countedBytes : syncBytes))
                 .thenApply(over -> true);
     }
 
@@ -329,44 +499,87 @@ public final class SegmentPacker extends JobRunner {
         if (!(ended instanceof PackJob job)) {
             return;
         }
+        if (job.state() == PackJob.State.LEFT_ALONE) {
+            synchronized (this) {
+                incompressibleSegments++;
+            }
+        } else if (job.state() == PackJob.State.PACKED && job.logicalBytes() > 0) {
+            countPacked(segment, job.logicalBytes());
+        }
+    }
+
+    private void countPacked(StoredSegment segment, long logical) {
         long stored = store.packed().storedBytes(segment);
         synchronized (this) {
-            if (job.state() == PackJob.State.LEFT_ALONE) {
-                incompressibleSegments++;
-            } else if (job.state() == PackJob.State.PACKED && job.logicalBytes() > 0) {
-                packedSegments++;
-                logicalBytes += job.logicalBytes();
-                storedBytes += stored;
-                if (packedSegments == 1 && !ZstdLibrary.isUsable()) {
-                    LOG.log(
-                            System.Logger.Level.INFO,
-                            "sealed segments are compressed with the slower Deflater; to use zstd, {0}",
-                            ZstdLibrary.ADVICE);
-                }
+            packedSegments++;
+            logicalBytes += logical;
+            storedBytes += stored;
+            if (packedSegments == 1 && !ZstdLibrary.isUsable()) {
+                LOG.log(
+                        System.Logger.Level.INFO,
+                        "sealed segments are compressed with the slower Deflater; to use zstd, {0}",
+                        ZstdLibrary.ADVICE);
             }
         }
     }
 
     /** A segment that has failed goes to the end, and fails the turn. */
-    private long afterAttempt(StoredSegment segment, @Nullable Throwable failure) {
+    private long afterAttempt(
+            StoredSegment segment, boolean isWaiting, @Nullable Throwable failure) {
         dequeue(segment);
 
         // A deletion or damage also ends an attempt, and is handled elsewhere.
         if (taskFor(segment).isEmpty()) {
+            forgetAttempts(segment);
             return 0;
         }
-        enqueue(segment);
+        if (isWaiting) {
+            askLater(segment);
+        } else {
+            enqueue(segment);
+        }
         if (failure == null) {
+            failed.remove(segment);
             return 0;
         }
+        failed.add(segment);
         synchronized (this) {
             failures++;
         }
         throw new CompletionException(failure);
     }
 
+    private void forgetAttempts(StoredSegment segment) {
+        failed.remove(segment);
+        PackedReplacement replacement = replacements.remove(segment);
+        if (replacement != null) {
+            replacement.close();
+        }
+    }
+
     private synchronized void enqueue(StoredSegment segment) {
-        pending.add(segment);
+        if (!waiting.containsKey(segment)) {
+            pending.add(segment);
+        }
+    }
+
+    private synchronized void askLater(StoredSegment segment) {
+        pending.remove(segment);
+        waiting.put(segment, nowMillis() + ASK_MILLIS);
+    }
+
+    /** Queues the waiting segments that are due, and returns the time of the next. */
+    private synchronized long resumeWaiting() {
+        long now = nowMillis();
+        for (var each = waiting.entrySet().iterator(); each.hasNext(); ) {
+            Map.Entry<StoredSegment, Long> first = each.next();
+            if (first.getValue() > now) {
+                return first.getValue();
+            }
+            pending.add(first.getKey());
+            each.remove();
+        }
+        return NEVER;
     }
 
     private synchronized void dequeue(StoredSegment segment) {

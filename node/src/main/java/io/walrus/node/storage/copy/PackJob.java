@@ -48,6 +48,8 @@ public final class PackJob implements SegmentJob {
     private @Nullable PackedWriter writer;
     private State state = State.RUNNING;
     private boolean mayExceedBudget = true;
+    private boolean isShared;
+    private volatile boolean isCompressible;
     private long next;
     private long entryBytes;
     private long logicalBytes;
@@ -80,6 +82,17 @@ public final class PackJob implements SegmentJob {
     public PackJob mayExceedBudget(boolean isAllowed) {
         mayExceedBudget = isAllowed;
         return this;
+    }
+
+    /** Lets other replicas copy the blocks. Call this before the first step. */
+    public PackJob share(boolean isWanted) {
+        isShared = isWanted;
+        return this;
+    }
+
+    /** Whether the first blocks have shrunk enough to continue. Any thread may ask. */
+    public boolean isCompressible() {
+        return isCompressible;
     }
 
     public State state() {
@@ -132,6 +145,9 @@ public final class PackJob implements SegmentJob {
             writer = packed.writer(segment, count);
             // This job keeps the original instead if ordinary blocks take more room.
             writer.beginInput(1);
+            if (isShared) {
+                writer.prove();
+            }
             summary = writer.storesSummary() ? replicas.producers().draft(segment, count) : null;
         }
     }
@@ -156,8 +172,11 @@ public final class PackJob implements SegmentJob {
         }
         // The original also has frame headers, and its entries may differ in size.
         double readBytes = Math.max((double) entryBytes, (double) logicalBytes * next / count);
-        if (out.blockCount() == SAMPLE_BLOCKS && !hasShrunk(out, readBytes)) {
-            markIncompressible();
+        if (state == State.RUNNING && !isCompressible && out.blockCount() >= SAMPLE_BLOCKS) {
+            isCompressible = hasShrunk(out, readBytes);
+            if (!isCompressible) {
+                markIncompressible();
+            }
         }
     }
 

@@ -13,6 +13,7 @@ import io.walrus.node.storage.engine.UnsureSegments;
 import io.walrus.node.storage.format.EntryHeader;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.format.StoredTopic;
+import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.packed.PackedSegment;
 import io.walrus.node.storage.packed.PackedSegments;
 import io.walrus.node.storage.packed.StoredLog;
@@ -112,6 +113,11 @@ public final class ReplicaStore {
     /** Prepares to describe the first {@code count} entries of a segment that is sealed here. */
     public SegmentJob describeJob(StoredSegment segment, long count) {
         return new DescribeJob(new StoredLog(wal, packed), packed, this, segment, count);
+    }
+
+    /** Prepares to hash the first {@code count} entries of a segment that is sealed here. */
+    public HashJob hashJob(StoredSegment segment, long count, PackOptions options) {
+        return new HashJob(new StoredLog(wal, packed), this, segment, count, options.stepBytes());
     }
 
     private ReplicaWriter writer(StoredSegment segment) {

@@ -4,7 +4,7 @@ package io.walrus.node.storage.copy;
  * Background work on this node's copy of a sealed segment, in short steps. The methods block, and
  * run on one storage worker at a time.
  */
-public sealed interface SegmentJob permits PackJob, DescribeJob {
+public sealed interface SegmentJob permits PackJob, DescribeJob, HashJob {
 
     boolean isRunning();
 

@@ -26,6 +26,11 @@ public record PackOptions(
         return new PackOptions(bytesPerSecond, 64 << 10, 16 << 10, 0.9, true);
     }
 
+    /** How much a job reads at a time. Each step changes threads, and seeks in the file. */
+    public long stepBytes() {
+        return 8L * blockBytes;
+    }
+
     BlockCodec codec() {
         return usesZstd && ZstdLibrary.isUsable() ? BlockCodec.ZSTD : BlockCodec.DEFLATE;
     }

@@ -45,6 +45,9 @@ public final class PackedSegment {
     /** Kept outside the cache, because rebuilding it reads the whole segment. */
     private volatile @Nullable PackedIndex rebuiltIndex;
 
+    /** Null unless this run of the node has written or verified the blocks for other replicas. */
+    private volatile @Nullable PackedProof proof;
+
     PackedSegment(
             BlockSource source,
             int format,
@@ -68,6 +71,15 @@ public final class PackedSegment {
     /** The offset after the last block that a read has found damaged, or 0. Does not block. */
     public long damagedEnd() {
         return damagedEnd.get();
+    }
+
+    /** What lets another replica take these blocks in place of its entries. Does not block. */
+    public Optional<PackedProof> proof() {
+        return Optional.ofNullable(proof);
+    }
+
+    void setProof(@Nullable PackedProof known) {
+        proof = known;
     }
 
     public SegmentSize size() {

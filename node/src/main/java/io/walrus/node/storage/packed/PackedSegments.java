@@ -68,6 +68,7 @@ public final class PackedSegments {
     private final Scheduler scheduler;
     private final Map<StoredSegment, PackedSegment> sealed = new ConcurrentHashMap<>();
     private final Map<StoredSegment, PackedWriter> writers = new ConcurrentHashMap<>();
+    private final Map<StoredSegment, PackedCopy> copies = new ConcurrentHashMap<>();
     private volatile MemoryBudget writing = new MemoryBudget(0);
 
     /** The segments with an entry that a {@code PackJob} has no memory for. */
@@ -190,20 +191,22 @@ public final class PackedSegments {
         }
     }
 
-    private BlockSource.InLog sourceOf(StoredSegment segment) {
+    BlockSource.InLog sourceOf(StoredSegment segment) {
         return new BlockSource.InLog(wal, packedStreamOf(segment));
     }
 
     private void open(StoredSegment segment, String stream, StoredBlock header) {
-        sealed.put(
-                segment,
-                new PackedSegment(
+        sealed.put(segment, readerOf(segment, stream, header));
+    }
+
+    private PackedSegment readerOf(StoredSegment segment, String stream, StoredBlock header) {
+        return new PackedSegment(
                         new BlockSource.InLog(wal, stream),
                         header.format(),
                         header.countInHeader(),
                         cache,
                         descriptions.cache(),
-                        () -> foundDamage(segment)));
+                        () -> foundDamage(segment));
     }
 
     /** Makes a copy that was moved aside readable, if it is in the packed form. It may block. */
@@ -301,9 +304,7 @@ public final class PackedSegments {
                         count,
                         written,
                         compresses,
-                        hasSmallBlocks.test(segment.topic())
-                                ? Math.min(blockBytes, SMALL_BLOCK_BYTES)
-                                : blockBytes,
+                        blockBytesOf(segment),
                         new TimeSlice(scheduler),
                         writing.newReservation());
         PackedWriter earlier = writers.put(segment, writer);
@@ -320,6 +321,25 @@ public final class PackedSegments {
             writer.close();
             throw refused;
         }
+    }
+
+    /** The size of the blocks in which this node would pack a segment now. */
+    public int blockBytesOf(StoredSegment segment) {
+        return hasSmallBlocks.test(segment.topic())
+                ? Math.min(blockBytes, SMALL_BLOCK_BYTES)
+                : blockBytes;
+    }
+
+    /**
+     * Prepares to replace the original by another replica's blocks. Call this before you hash the
+     * original, so that the copy notices if that is replaced. The caller must close it.
+     */
+    public PackedCopy copy(StoredSegment segment) {
+        var copy = new PackedCopy(this, segment);
+        if (copies.putIfAbsent(segment, copy) != null) {
+            throw new SegmentStateException(segment + " is already being copied");
+        }
+        return copy;
     }
 
     /**
@@ -406,7 +426,10 @@ public final class PackedSegments {
     public CompletionStage<Long> appendBlocks(
             StoredSegment segment, long fromBlock, List<Buffer> blocks) {
         return CompletableFuture.supplyAsync(
-                () -> {
+                () -> storeBlocks(segment, fromBlock, blocks), workers);
+    }
+
+    long storeBlocks(StoredSegment segment, long fromBlock, List<Buffer> blocks) {
                     // All blocks of a stream have one codec, so a start checks only the header.
                     List<ByteBuffer> checked =
                             blocks.stream()
@@ -420,8 +443,6 @@ public final class PackedSegments {
                     }
                     appendTogether(segment, checked);
                     return blockCount(segment);
-                },
-                workers);
     }
 
     void appendTogether(StoredSegment segment, List<ByteBuffer> blocks) {
@@ -455,7 +476,7 @@ public final class PackedSegments {
                 () -> {
                     try {
                         if (!isPacked(segment)) {
-                            seal(segment);
+                            seal(segment, null);
                         }
                     } catch (WalException refused) {
                         if (StorageFailures.isDamage(refused)) {
@@ -468,11 +489,13 @@ public final class PackedSegments {
     }
 
     /** Verifies and seals the stream, switches the readers to it, and deletes the original. */
-    void seal(StoredSegment segment) {
+    void seal(StoredSegment segment, @Nullable PackedProof proof) {
         String stream = packedStreamOf(segment);
         StoredBlock header = verify(sourceOf(segment));
         wal.seal(stream);
-        open(segment, stream, header);
+        PackedSegment reader = readerOf(segment, stream, header);
+        reader.setProof(proof);
+        sealed.put(segment, reader);
         if (!wal.exists(stream)) {
             sealed.remove(segment);
             throw new SegmentStateException(segment + " was deleted while it was being sealed");
@@ -580,6 +603,10 @@ public final class PackedSegments {
         if (writer != null) {
             writer.close();
         }
+        PackedCopy copy = copies.get(segment);
+        if (copy != null) {
+            copy.close();
+        }
         HeldStreams.delete(wal, List.of(packedStreamOf(segment)));
         sealed.remove(segment);
         leftAlone.remove(segment);
@@ -589,6 +616,14 @@ public final class PackedSegments {
 
     void closed(StoredSegment segment, PackedWriter writer) {
         writers.remove(segment, writer);
+    }
+
+    void closed(StoredSegment segment, PackedCopy copy) {
+        copies.remove(segment, copy);
+    }
+
+    boolean isCurrent(StoredSegment segment, PackedCopy copy) {
+        return copy.equals(copies.get(segment));
     }
 
     /** Saves the {@link GrowingIndexes} for the next start, if every node knows them; blocks. */

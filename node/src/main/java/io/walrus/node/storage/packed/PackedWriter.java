@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a segment in the packed form. Nothing can be read before {@link #finish}, and a restart
@@ -37,7 +38,7 @@ public final class PackedWriter {
     interface Sink {
         void write(StoredBlock block);
 
-        default void seal() {}
+        default void seal(@Nullable PackedProof proof) {}
 
         default void discard() {}
 
@@ -77,8 +78,8 @@ public final class PackedWriter {
         }
 
         @Override
-        public void seal() {
-            store.seal(segment);
+        public void seal(@Nullable PackedProof proof) {
+            store.seal(segment, proof);
         }
 
         @Override
@@ -123,6 +124,8 @@ public final class PackedWriter {
 
     private Optional<SegmentSummary> summary = Optional.empty();
     private Optional<CrossingTransactions> crossing = Optional.empty();
+    private boolean isProving;
+    private long entryHashes;
     private long logicalBytes;
     private long nextOffset;
     private long storedBytes;
@@ -216,6 +219,11 @@ public final class PackedWriter {
         }
     }
 
+    /** Gives the segment a {@link PackedProof}. Call this before the first entry. */
+    public void prove() {
+        isProving = true;
+    }
+
     /** Whether the format has a place for the summary. */
     public boolean storesSummary() {
         return codec.format > 1;
@@ -246,8 +254,9 @@ public final class PackedWriter {
         if (storesSummary()) {
             write(StoredBlock.summary(codec, summary));
         }
-        write(index.encode(codec, count, (int) checksum.getValue(), crossing));
-        sink.seal();
+        StoredBlock last = index.encode(codec, count, (int) checksum.getValue(), crossing);
+        write(last);
+        sink.seal(isProving ? PackedProof.of(entryHashes, last, blockBytes) : null);
         close();
         return index.size(count);
     }
@@ -301,7 +310,15 @@ public final class PackedWriter {
             slice.yieldIfOver();
             write(one.stored());
             index.add(one.entries());
+            if (isProving) {
+                one.entries().visit(0, this::hash);
+            }
         }
+    }
+
+    private boolean hash(long offset, long appendedMillis, ByteBuffer stored) {
+        entryHashes += PackedProof.hashOf(offset, appendedMillis, stored);
+        return true;
     }
 
     private List<Encoded> encodeWithinInput(PackedBlock entries) {

@@ -25,6 +25,8 @@ import io.walrus.node.task.MemoryBudget;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -135,7 +137,12 @@ final class SegmentPackerTest {
     }
 
     private SegmentPacker packer(OpenStore open) {
-        var packer = new SegmentPacker(SELF, metadata, open.store(), memory, load);
+        ReplicaLinks.Sender nobody = (node, command) -> new CompletableFuture<>();
+        var links = new ReplicaLinks(SELF.nodeId(), metadata, scheduler, nobody, nobody);
+        var peers =
+                new PackingPeers(
+                        open.store(), links, new PieceReader(open.store(), links), Set::of);
+        var packer = new SegmentPacker(SELF, metadata, open.store(), peers, memory, load);
         packer.onChange(ViewChange.whole(metadata.view()));
         return packer;
     }
