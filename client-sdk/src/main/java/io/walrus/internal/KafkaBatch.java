@@ -115,13 +115,18 @@ public record KafkaBatch(
     }
 
     /** Converts the records of a batch in the form {@code KAFKA} into slices of one array. */
-    static List<ByteBuffer> payloads(WholeBatch whole, int roomBytes) {
+    static List<ByteBuffer> payloads(WholeBatch whole, int roomBytes, ScratchArrays arrays) {
         ByteBuffer batch = whole.kafkaBatch();
-        ByteBuffer plain = whole.codec().decompress(bodyOf(batch), whole.plainBytes());
+        ByteBuffer plain =
+                whole.codec().decompress(bodyOf(batch), whole.plainBytes(), arrays::first);
+        if (!plain.hasArray()) {
+            plain = ByteBuffer.wrap(arrays.first(plain.remaining())).put(plain).flip();
+        }
         requireDeclared(whole.payloadBytes() <= plain.remaining() + whole.count() * Long.BYTES);
         var records = new KafkaRecordReader(plain, batch.getLong(BASE_TIMESTAMP_AT));
         var payloads = new ArrayList<ByteBuffer>(whole.count());
-        ByteBuffer out = ByteBuffer.allocate(whole.payloadBytes() + whole.count() * roomBytes);
+        int outBytes = whole.payloadBytes() + whole.count() * roomBytes;
+        ByteBuffer out = ByteBuffer.wrap(arrays.second(outBytes), 0, outBytes);
         for (int i = 0; i < whole.count(); i++) {
             records.next();
             int start = out.position();

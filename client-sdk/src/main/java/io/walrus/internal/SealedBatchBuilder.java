@@ -23,6 +23,7 @@ public final class SealedBatchBuilder {
 
     private final KafkaRecordWriter writer = new KafkaRecordWriter();
     private final boolean isOpaque;
+    private final ScratchArrays arrays;
     private final ByteBuffer fields;
     private final ByteBuffer records;
 
@@ -39,15 +40,15 @@ public final class SealedBatchBuilder {
      *
      * @param isOpaque whether to store each encoded record as a value, which suits no Kafka
      *     consumer
+     * @param arrays they are free again once the batch is built
      */
-    public SealedBatchBuilder(int countMax, int payloadBytesMax, boolean isOpaque) {
+    public SealedBatchBuilder(int countMax, int payloadBytesMax, boolean isOpaque, ScratchArrays arrays) {
+        this.arrays = arrays;
         this.isOpaque = isOpaque;
         this.fields = ByteBuffer.allocate(countMax * SealedBatch.FIELD_BYTES_MAX);
-        this.records =
-                ByteBuffer.allocate(
-                        payloadBytesMax
-                                + countMax * RECORD_OVERHEAD_BYTES
-                                + HEADER_GROWTH_BYTES_MAX);
+        int recordBytes =
+                payloadBytesMax + countMax * RECORD_OVERHEAD_BYTES + HEADER_GROWTH_BYTES_MAX;
+        this.records = ByteBuffer.wrap(arrays.first(recordBytes), 0, recordBytes);
     }
 
     /**
@@ -107,7 +108,12 @@ public final class SealedBatchBuilder {
 
     /** Ends a batch that has entries. A part that the codec does not shorten stays uncompressed. */
     public WholeBatch build(BatchCodec codec) {
-        return build(codec, codec.compress(records.flip()));
+        records.flip();
+        return build(
+                codec,
+                codec == BatchCodec.ZSTD
+                        ? ZstdLibrary.compress(records, arrays::second)
+                        : codec.compress(records));
     }
 
     /** Like {@link #build}, with {@link ZstdLibrary#compressThoroughly}. */

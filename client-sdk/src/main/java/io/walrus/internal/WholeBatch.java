@@ -183,16 +183,21 @@ public record WholeBatch(
 
     /** Like {@link #expand}, for only the plain entries or encoded records. */
     public List<ByteBuffer> payloads(int roomBytes) {
+        return payloads(roomBytes, ScratchArrays.NONE);
+    }
+
+    /** Likewise, but the payloads may be views of these arrays. */
+    public List<ByteBuffer> payloads(int roomBytes, ScratchArrays arrays) {
         if (form == Form.SEALED) {
             var payloads = new ArrayList<ByteBuffer>();
             expand(0, roomBytes, (delta, millis, isRecord, payload) -> payloads.add(payload));
             return payloads;
         }
         if (form == Form.KAFKA) {
-            return KafkaBatch.payloads(this, roomBytes);
+            return KafkaBatch.payloads(this, roomBytes, arrays);
         }
-        ByteBuffer in = codec.decompress(data, plainBytes);
-        var out = new byte[plainBytes + count * roomBytes];
+        ByteBuffer in = codec.decompress(data, plainBytes, arrays::first);
+        byte[] out = arrays.second(plainBytes + count * roomBytes);
         var payloads = new ArrayList<ByteBuffer>(count);
         int at = 0;
         for (int i = 0; i < count; i++) {

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.function.IntFunction;
 import java.util.zip.DataFormatException;
 
 /** The zstd library, which has native code and which an embedded node may lack. Thread-safe. */
@@ -48,6 +49,11 @@ public final class ZstdLibrary {
         return IS_USABLE ? Calls.compressThoroughly(plain) : BatchCodec.ZSTD.compress(plain);
     }
 
+    /** Like {@link BatchCodec#compress} for zstd, into an array of at least the given length. */
+    static ByteBuffer compress(ByteBuffer plain, IntFunction<byte[]> arrays) {
+        return IS_USABLE ? Calls.compress(plain, arrays) : BatchCodec.ZSTD.compress(plain);
+    }
+
     private static boolean survivesRoundTrip() {
         byte[] sample = {1, 2, 3};
         var restored = new byte[sample.length];
@@ -79,11 +85,15 @@ public final class ZstdLibrary {
         }
 
         static ByteBuffer compress(ByteBuffer plain) {
+            return compress(plain, byte[]::new);
+        }
+
+        static ByteBuffer compress(ByteBuffer plain, IntFunction<byte[]> arrays) {
             ZstdCompressCtx context =
                     Objects.requireNonNullElseGet(
                             IDLE_COMPRESSORS.poll(), () -> new ZstdCompressCtx().setLevel(LEVEL));
             try {
-                return compress(plain, context);
+                return compress(plain, context, arrays);
             } finally {
                 if (!IDLE_COMPRESSORS.offer(context)) {
                     context.close();
@@ -94,13 +104,14 @@ public final class ZstdLibrary {
         static ByteBuffer compressThoroughly(ByteBuffer plain) {
             try (var context = new ZstdCompressCtx()) {
                 context.setLevel(THOROUGH_LEVEL).setLong(THOROUGH_WINDOW_LOG);
-                return compress(plain, context);
+                return compress(plain, context, byte[]::new);
             }
         }
 
         @SuppressWarnings("ByteBufferBackingArray") // startOf adds the offset of the array.
-        private static ByteBuffer compress(ByteBuffer plain, ZstdCompressCtx context) {
-            var out = new byte[Math.toIntExact(Zstd.compressBound(plain.remaining()))];
+        private static ByteBuffer compress(
+                ByteBuffer plain, ZstdCompressCtx context, IntFunction<byte[]> arrays) {
+            byte[] out = arrays.apply(Math.toIntExact(Zstd.compressBound(plain.remaining())));
             int length =
                     context.compressByteArray(
                             out,

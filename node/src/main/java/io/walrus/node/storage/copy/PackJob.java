@@ -2,7 +2,6 @@ package io.walrus.node.storage.copy;
 
 import static io.walrus.node.storage.format.SegmentStreams.streamOf;
 
-import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.node.storage.packed.PackedSegments;
@@ -11,11 +10,12 @@ import io.walrus.node.storage.packed.StoredLog;
 import io.walrus.node.task.Reservation;
 import io.walrus.wal.Wal;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rewrites this node's copy of a sealed segment into the packed form, one block per step. Readers
+ * Rewrites this node's copy of a sealed segment into the packed form, a few blocks per step. Readers
  * use the original until the last step has made the packed form durable.
  */
 public final class PackJob implements SegmentJob {
@@ -37,7 +37,7 @@ public final class PackJob implements SegmentJob {
     }
 
     private final Wal wal;
-    private final StoredLog log;
+    private final StepReader reader;
     private final PackedSegments packed;
     private final ReplicaStore replicas;
     private final PackOptions options;
@@ -50,8 +50,6 @@ public final class PackJob implements SegmentJob {
     private boolean mayExceedBudget = true;
     private boolean isShared;
     private volatile boolean isCompressible;
-    private long next;
-    private long entryBytes;
     private long logicalBytes;
 
     /** The disk space of the original, which is less if its producers have compressed it. */
@@ -69,7 +67,14 @@ public final class PackJob implements SegmentJob {
             long count,
             Reservation memory) {
         this.wal = wal;
-        this.log = new StoredLog(wal, packed);
+        this.reader =
+                new StepReader(
+                        new StoredLog(wal, packed),
+                        replicas,
+                        segment,
+                        count,
+                        options.stepBytes(),
+                        this::add);
         this.packed = packed;
         this.replicas = replicas;
         this.options = options;
@@ -115,13 +120,13 @@ public final class PackJob implements SegmentJob {
             begin();
             return 0;
         }
-        long before = entryBytes;
-        if (next < count) {
-            packBlock(writer);
-        } else {
+        if (!reader.hasMore()) {
             finish(writer);
+            return 0;
         }
-        return entryBytes - before;
+        long readBytes = reader.step();
+        checkSample(writer);
+        return readBytes;
     }
 
     @Override
@@ -145,6 +150,7 @@ public final class PackJob implements SegmentJob {
             writer = packed.writer(segment, count);
             // This job keeps the original instead if ordinary blocks take more room.
             writer.beginInput(1);
+            writer.reuseArrays();
             if (isShared) {
                 writer.prove();
             }
@@ -152,26 +158,9 @@ public final class PackJob implements SegmentJob {
         }
     }
 
-    private void packBlock(PackedWriter out) {
-        long from = next;
-        int blocks = out.blockCount();
-        replicas.read(
-                segment,
-                from,
-                () ->
-                        log.visit(
-                                segment,
-                                from,
-                                (offset, millis, stored) ->
-                                        add(out, offset, millis, stored)
-                                                && next < count
-                                                && out.blockCount() == blocks));
-        if (state == State.RUNNING && next == from) {
-            throw new SegmentStateException(
-                    "expected %d entries in %s, found %d".formatted(count, segment, from));
-        }
+    private void checkSample(PackedWriter out) {
         // The original also has frame headers, and its entries may differ in size.
-        double readBytes = Math.max((double) entryBytes, (double) logicalBytes * next / count);
+        double readBytes = Math.max((double) reader.entryBytes(), (double) logicalBytes * reader.next() / count);
         if (state == State.RUNNING && !isCompressible && out.blockCount() >= SAMPLE_BLOCKS) {
             isCompressible = hasShrunk(out, readBytes);
             if (!isCompressible) {
@@ -180,7 +169,7 @@ public final class PackJob implements SegmentJob {
         }
     }
 
-    private boolean add(PackedWriter out, long offset, long millis, ByteBuffer stored) {
+    private boolean add(long offset, long millis, ByteBuffer stored) {
         long needed = (long) BLOCK_COPIES * stored.remaining();
         if (stored.remaining() > options.blockBytes() && needed > memory.bytes()) {
             if (needed > memory.budget().limitBytes()) {
@@ -193,13 +182,12 @@ public final class PackJob implements SegmentJob {
             }
             memory.resize(needed);
         }
-        entryBytes += stored.remaining();
         if (summary != null) {
             summary.add(stored);
         }
+        PackedWriter out = Objects.requireNonNull(writer);
         out.add(offset, millis, stored);
-        next = offset + 1;
-        return true;
+        return isCompressible || out.blockCount() < SAMPLE_BLOCKS;
     }
 
     private void finish(PackedWriter out) {

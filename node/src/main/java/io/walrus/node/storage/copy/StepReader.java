@@ -1,5 +1,6 @@
 package io.walrus.node.storage.copy;
 
+import io.walrus.internal.ScratchArrays;
 import io.walrus.internal.WholeBatch;
 import io.walrus.node.storage.engine.BatchVisitor;
 import io.walrus.node.storage.engine.SegmentStateException;
@@ -24,6 +25,9 @@ final class StepReader implements BatchVisitor {
     private final long count;
     private final long stepBytes;
     private final EntryVisitor consumer;
+
+    /** Only a running step has arrays, so a job that waits holds no memory. */
+    private ScratchArrays scratch = ScratchArrays.NONE;
 
     private long next;
     private long batchEnd;
@@ -68,7 +72,12 @@ final class StepReader implements BatchVisitor {
         long from = next;
         long bytesBefore = entryBytes;
         spentBytes = 0;
-        replicas.read(segment, from, () -> log.visit(segment, from, this));
+        scratch = new ScratchArrays((int) (stepBytes / 2));
+        try {
+            replicas.read(segment, from, () -> log.visit(segment, from, this));
+        } finally {
+            scratch = ScratchArrays.NONE;
+        }
         if (next == from) {
             throw new SegmentStateException(
                     "expected %d entries in %s, found %d".formatted(count, segment, from));
@@ -81,6 +90,11 @@ final class StepReader implements BatchVisitor {
             long offset, long appendedMillis, long[] transactions, WholeBatch batch) {
         batchEnd = offset + batch.count();
         return Choice.EXPAND;
+    }
+
+    @Override
+    public ScratchArrays scratch() {
+        return scratch;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.walrus.node.storage.engine;
 
+import io.walrus.internal.ScratchArrays;
 import io.walrus.internal.WholeBatch;
 import io.walrus.wal.EntryVisitor;
 import java.nio.ByteBuffer;
@@ -46,6 +47,11 @@ public interface BatchVisitor extends EntryVisitor {
     /** Whether this thread may decompress a batch. Otherwise the visit ends before it. */
     default boolean mayExpand(WholeBatch batch) {
         return true;
+    }
+
+    /** Where a batch is expanded. A reader that keeps no entry may reuse the arrays. */
+    default ScratchArrays scratch() {
+        return ScratchArrays.NONE;
     }
 
     /** Whether the reader wants one entry, and will not return for its neighbours. */

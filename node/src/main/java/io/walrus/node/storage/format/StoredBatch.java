@@ -1,5 +1,6 @@
 package io.walrus.node.storage.format;
 
+import io.walrus.internal.ScratchArrays;
 import io.walrus.internal.WholeBatch;
 import io.walrus.wal.WalOptions;
 import java.nio.ByteBuffer;
@@ -125,8 +126,13 @@ public record StoredBatch(long base, ProducerSequence first, long transaction, W
 
     /** Decompresses the entries, and gives each the header that it would have outside a batch. */
     public List<ByteBuffer> entries() {
+        return entries(ScratchArrays.NONE);
+    }
+
+    /** Likewise, but the entries may be views of these arrays. */
+    public List<ByteBuffer> entries(ScratchArrays arrays) {
         var entries = new ArrayList<ByteBuffer>(batch.count());
-        for (ByteBuffer payload : batch.payloads(headerAt(base).remaining())) {
+        for (ByteBuffer payload : batch.payloads(headerAt(base).remaining(), arrays)) {
             entries.add(
                     EntryHeader.wrap(
                             payload, first, entries.size(), isRecords(batch), transaction));

@@ -1,6 +1,7 @@
 package io.walrus.node.storage.packed;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.internal.ScratchArrays;
 import io.walrus.internal.SealedBatch;
 import io.walrus.internal.SealedBatchBuilder;
 import io.walrus.internal.WholeBatch;
@@ -101,8 +102,8 @@ final class BatchBlock {
 
     /** See {@link SealedBatchBuilder} for the records that need an opaque batch. */
     static StoredBlock encode(
-            PackedBlock block, BlockCodec codec, boolean isThorough, boolean isOpaque) {
-        var encoder = new Encoder(block, isOpaque);
+            PackedBlock block, BlockCodec codec, boolean isThorough, boolean isOpaque, ScratchArrays arrays) {
+        var encoder = new Encoder(block, isOpaque, arrays);
         block.visit(0, encoder);
         return encoder.finish(codec, isThorough);
     }
@@ -281,9 +282,9 @@ final class BatchBlock {
         private long lastOffset;
         private long lastMillis;
 
-        Encoder(PackedBlock block, boolean isOpaque) {
+        Encoder(PackedBlock block, boolean isOpaque, ScratchArrays arrays) {
             this.block = block;
-            this.records = new SealedBatchBuilder(block.count(), block.entryBytes(), isOpaque);
+            this.records = new SealedBatchBuilder(block.count(), block.entryBytes(), isOpaque, arrays);
             this.batchOffset = block.offset(0);
         }
 

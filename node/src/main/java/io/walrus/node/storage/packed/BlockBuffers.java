@@ -1,7 +1,9 @@
 package io.walrus.node.storage.packed;
 
+import io.walrus.internal.ScratchArrays;
+
 /** The arrays that one scan reuses for its blocks, which keeps it within the processor's cache. */
-final class BlockBuffers {
+class BlockBuffers {
 
     /** Room for the next block to be a little larger. */
     private static final int SLACK_BYTES_MAX = 2 << 10;
@@ -10,6 +12,21 @@ final class BlockBuffers {
 
     private byte[] spare = NONE;
     private byte[] scratch = NONE;
+
+    /** Decodes into these arrays, for a block that is not cached and is dropped at once. */
+    static BlockBuffers in(ScratchArrays arrays) {
+        return new BlockBuffers() {
+            @Override
+            byte[] takeForEntries(int bytes) {
+                return arrays.first(bytes);
+            }
+
+            @Override
+            byte[] scratch(int bytes) {
+                return arrays.second(bytes);
+            }
+        };
+    }
 
     /** The cache charges a block for its entries, so their array must not be much larger. */
     byte[] takeForEntries(int bytes) {

@@ -1,5 +1,6 @@
 package io.walrus.node.storage.packed;
 
+import io.walrus.internal.ScratchArrays;
 import io.walrus.internal.WholeBatch;
 import io.walrus.node.storage.engine.BatchVisitor;
 import io.walrus.node.storage.engine.BatchVisitor.Choice;
@@ -200,6 +201,8 @@ final class ExpandingVisit implements PaddedVisitor {
         if (visitor instanceof BatchVisitor reader && !reader.mayExpand(batch)) {
             return false;
         }
+        ScratchArrays arrays =
+                visitor instanceof BatchVisitor reader ? reader.scratch() : ScratchArrays.NONE;
         long base = stored.base();
         ExpandedEntries kept;
         Reservation memory =
@@ -208,7 +211,7 @@ final class ExpandingVisit implements PaddedVisitor {
                                 + stored.expandedBytes()
                                 + (long) NodeMemory.OBJECT_BYTES * batch.count());
         try {
-            List<ByteBuffer> entries = decoded(stored::entries);
+            List<ByteBuffer> entries = decoded(() -> stored.entries(arrays));
             if (visitEach(
                     stored.end(),
                     appendedMillis,

@@ -33,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -391,20 +392,18 @@ public final class PackedSegments {
         }
         var blocks = new ArrayList<Buffer>();
         long end = wal.endOffset(packedStreamOf(segment));
-        long bytes = 0;
+        var bytes = new AtomicLong();
+        BlockSource.Visitor collector =
+                (number, block) -> {
+                    if (number == end - 1) {
+                        block.require(StoredBlock.INDEX);
+                    }
+                    byte[] sent = (acceptsZstd ? block : block.in(BlockCodec.DEFLATE)).bytes();
+                    return (bytes.addAndGet(sent.length) <= bytesMax || blocks.isEmpty())
+                            && blocks.add(Buffer.buffer(sent));
+                };
         try {
-            for (long number = fromBlock; number < end; number++) {
-                StoredBlock block = sourceOf(segment).read(number);
-                if (number == end - 1) {
-                    block.require(StoredBlock.INDEX);
-                }
-                byte[] sent = (acceptsZstd ? block : block.in(BlockCodec.DEFLATE)).bytes();
-                bytes += sent.length;
-                if (bytes > bytesMax && !blocks.isEmpty()) {
-                    break;
-                }
-                blocks.add(Buffer.buffer(sent));
-            }
+            sourceOf(segment).visit(fromBlock, end, collector);
         } catch (WalException refused) {
             if (StorageFailures.isDamage(refused)) {
                 foundDamage(segment);
@@ -525,16 +524,20 @@ public final class PackedSegments {
                             .formatted(blockCount, source.blockCount()));
         }
         var checksum = new CRC32C();
-        long position = 0;
-        for (int number = 0; number < blockCount - 1; number++) {
-            StoredBlock block = source.read(number);
-            checksum.update(block.bytes());
-            position += block.bytes().length;
-            if (number > 0 && number <= rows.size()) {
-                PackedSegment.requireFirst(rows.get(number - 1), PackedBlock.firstOffsetIn(block));
-            }
-        }
-        var footer = new PackedFooter(position, count, blockCount, (int) checksum.getValue());
+        var position = new AtomicLong();
+        source.visit(
+                0,
+                blockCount - 1L,
+                (number, block) -> {
+                    checksum.update(block.bytes());
+                    position.addAndGet(block.bytes().length);
+                    if (number > 0 && number <= rows.size()) {
+                        PackedSegment.requireFirst(
+                                rows.get((int) number - 1), PackedBlock.firstOffsetIn(block));
+                    }
+                    return true;
+                });
+        var footer = new PackedFooter(position.get(), count, blockCount, (int) checksum.getValue());
         if (header.format() > 1 && !footer.equals(PackedFooter.endOf(index.bytes()))) {
             throw StoredBlock.damaged("the index was written for other blocks");
         }

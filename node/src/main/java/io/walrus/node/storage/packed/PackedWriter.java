@@ -3,6 +3,7 @@ package io.walrus.node.storage.packed;
 import static io.walrus.internal.BatchCodec.GROWTH_MAX;
 
 import io.walrus.internal.BatchCodec;
+import io.walrus.internal.ScratchArrays;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.node.storage.engine.SegmentStateException;
 import io.walrus.node.storage.format.StoredSegment;
@@ -124,6 +125,7 @@ public final class PackedWriter {
 
     private Optional<SegmentSummary> summary = Optional.empty();
     private Optional<CrossingTransactions> crossing = Optional.empty();
+    private ScratchArrays arrays = ScratchArrays.NONE;
     private boolean isProving;
     private long entryHashes;
     private long logicalBytes;
@@ -217,6 +219,11 @@ public final class PackedWriter {
         if (block.memoryBytes() + bytes > BATCH_BYTES_MAX) {
             writeBlock();
         }
+    }
+
+    /** Keeps two more arrays of a block's size, which the caller must have charged. */
+    public void reuseArrays() {
+        arrays = new ScratchArrays(2 * blockBytes);
     }
 
     /** Gives the segment a {@link PackedProof}. Call this before the first entry. */
@@ -355,17 +362,18 @@ public final class PackedWriter {
             return verified(entries, entries.encode(chosen));
         }
         try {
-            return verified(entries, BatchBlock.encode(entries, chosen, isThorough, false));
+            return verified(entries, BatchBlock.encode(entries, chosen, isThorough, false, arrays));
         } catch (IllegalArgumentException | IllegalStateException | WalException lossy) {
             // Kafka's encoding cannot reproduce every record, such as one with a padded length.
-            return verified(entries, BatchBlock.encode(entries, chosen, isThorough, true));
+            return verified(entries, BatchBlock.encode(entries, chosen, isThorough, true, arrays));
         }
     }
 
     /** The original is deleted later, so a fault of the codec or the memory must show now. */
     private Encoded verified(PackedBlock entries, StoredBlock stored) {
         slice.yieldIfOver();
-        if (!PackedBlock.decode(stored).hasSameEntries(entries)) {
+        // Neither array holds what the decoder must put into it, so old contents cannot pass.
+        if (!PackedBlock.decode(stored, BlockBuffers.in(arrays)).hasSameEntries(entries)) {
             throw new IllegalStateException(
                     "a block of %s differs from its entries after compression".formatted(segment));
         }
