@@ -42,7 +42,8 @@ public final class SealedBatchBuilder {
      *     consumer
      * @param arrays they are free again once the batch is built
      */
-    public SealedBatchBuilder(int countMax, int payloadBytesMax, boolean isOpaque, ScratchArrays arrays) {
+    public SealedBatchBuilder(
+            int countMax, int payloadBytesMax, boolean isOpaque, ScratchArrays arrays) {
         this.arrays = arrays;
         this.isOpaque = isOpaque;
         this.fields = ByteBuffer.allocate(countMax * SealedBatch.FIELD_BYTES_MAX);

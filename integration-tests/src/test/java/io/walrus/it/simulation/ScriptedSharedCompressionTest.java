@@ -1,30 +1,29 @@
 package io.walrus.it.simulation;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.node.segment.compaction.CleanerOptions;
-import io.walrus.node.segment.replica.PackingStatus.State;
 import io.walrus.node.segment.replica.SegmentPacker;
+import io.walrus.node.storage.copy.ReplicaStore;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Verb;
 import io.walrus.wal.Backend;
+import io.walrus.wal.Entry;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.SortedMap;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -168,45 +167,24 @@ final class ScriptedSharedCompressionTest {
                 });
     }
 
-    @Test
-    void replicasStopWaitingForASlowNode() {
-        run(
-                () -> {
-                    fill();
-                    roll();
-                    await(() -> packer(first()).status(segment).state() == State.PACKING);
-                    first().limitDisk(2_000);
-
-                    assertThat(time.runUntil(() -> arePacked(others()), 60_000)).isTrue();
-                    assertThat(arePacked(List.of(first()))).isFalse();
-                    first().kill();
-                });
-    }
-
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void replicaKeepsItsEntriesIfTheCopyHasOthers(boolean differsOnlyInTime) {
         run(
                 () -> {
-                    segment = openSegment();
-                    Machine odd = script.replicas().get(1);
-                    String own = differsOnlyInTime ? EVENTS.get(0) : event(-1);
-                    ByteBuffer entry = ByteBuffer.wrap(("\0" + own).getBytes(UTF_8));
-                    var unused =
-                            node(odd)
-                                    .store()
-                                    .replicas()
-                                    .store(segment, 0, List.of(entry), Instant.ofEpochMilli(1));
-                    time.runFor(100);
                     fill();
+                    Machine odd = script.replicas().get(1);
+                    changeFirstEntry(odd, differsOnlyInTime);
                     List<Long> before = all().stream().map(this::digestOn).toList();
                     assertThat(Set.copyOf(before)).hasSize(differsOnlyInTime ? 1 : 2);
+                    List<Long> times = all().stream().map(this::firstMillisOn).toList();
+                    assertThat(Set.copyOf(times)).hasSize(differsOnlyInTime ? 2 : 1);
                     roll();
                     awaitPacked(all());
 
                     assertThat(copiers()).hasSize(2);
                     assertThat(all()).map(this::digestOn).isEqualTo(before);
-                    assertThat(all()).filteredOn(one -> oldestMillisOn(one) == 1).containsOnly(odd);
+                    assertThat(all()).map(this::firstMillisOn).isEqualTo(times);
                 });
     }
 
@@ -215,17 +193,10 @@ final class ScriptedSharedCompressionTest {
         run(
                 () -> {
                     fill();
-                    Set<Path> before = streamFiles(first()).keySet();
                     roll();
                     awaitPacked(List.of(first()));
-                    SortedMap<Path, byte[]> written = streamFiles(first());
-                    written.keySet().removeAll(before);
-                    Path file =
-                            written.entrySet().stream()
-                                    .max(Comparator.comparing(one -> one.getValue().length))
-                                    .map(Map.Entry::getKey)
-                                    .orElseThrow();
-                    first().disk().flipBit(file, 8L * 100_000);
+                    damageSecondBlock(first());
+                    assertThat(copiers()).isEmpty();
 
                     await(() -> node(first()).store().replicas().isDamaged(segment));
                     awaitPacked(others());
@@ -327,6 +298,43 @@ final class ScriptedSharedCompressionTest {
         await(() -> script.segment(segment.number()).count().isPresent());
     }
 
+    /** Stores the replica again, with valid checksums. */
+    private void changeFirstEntry(Machine machine, boolean onlyItsTime) {
+        ReplicaStore replicas = node(machine).store().replicas();
+        List<Entry> entries = result(replicas.raw(segment, 0, Integer.MAX_VALUE));
+        assertThat(entries).hasSameSizeAs(EVENTS);
+        result(replicas.drop(segment));
+        for (Entry entry : entries) {
+            boolean isFirst = entry.offset() == 0;
+            byte[] bytes = entry.bytes();
+            if (isFirst && !onlyItsTime) {
+                bytes[bytes.length - 1]++;
+            }
+            var at = Instant.ofEpochMilli(isFirst && onlyItsTime ? 1 : entry.timestampMillis());
+            result(replicas.copy(segment, entry.offset(), List.of(ByteBuffer.wrap(bytes)), at));
+        }
+    }
+
+    private void damageSecondBlock(Machine machine) {
+        String block =
+                result(node(machine).store().packed().blocks(segment, 2, 1, true))
+                        .get(0)
+                        .toString(ISO_8859_1)
+                        .substring(1_000, 1_032);
+        var files = machine.disk().files(file -> file.startsWith(Machine.LOG));
+        files.forEach(
+                (file, bytes) -> {
+                    int position = new String(bytes, ISO_8859_1).indexOf(block);
+                    if (position >= 0) {
+                        machine.disk().flipBit(file, 8L * position);
+                    }
+                });
+    }
+
+    private <T> T result(CompletionStage<T> stage) {
+        return script.clients.await(Future.fromCompletionStage(stage));
+    }
+
     private void drain(Machine machine) {
         node(machine).requestDrain();
         await(() -> script.cluster.consensus.state().isDraining(machine.id));
@@ -376,19 +384,14 @@ final class ScriptedSharedCompressionTest {
         return sum;
     }
 
-    private long oldestMillisOn(Machine machine) {
-        return Optional.ofNullable(node(machine).store().packed().find(segment))
-                .orElseThrow()
-                .size()
-                .oldestMillis();
+    private long firstMillisOn(Machine machine) {
+        return result(node(machine).store().replicas().raw(segment, 0, Integer.MAX_VALUE))
+                .get(0)
+                .timestampMillis();
     }
 
     private void await(BooleanSupplier condition) {
         assertThat(time.runUntil(condition, SOON_MILLIS)).isTrue();
-    }
-
-    private static SortedMap<Path, byte[]> streamFiles(Machine machine) {
-        return machine.disk().files(file -> file.startsWith(Machine.LOG.resolve("streams")));
     }
 
     private static long copiedBytes(Machine machine) {

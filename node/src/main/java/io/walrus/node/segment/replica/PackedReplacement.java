@@ -1,6 +1,7 @@
 package io.walrus.node.segment.replica;
 
 import io.vertx.core.buffer.Buffer;
+import io.walrus.node.segment.Refusals;
 import io.walrus.node.segment.replica.PieceReader.Piece;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.copy.HashJob;
@@ -8,7 +9,6 @@ import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.packed.PackedCopy;
 import io.walrus.node.storage.packed.PackedProof;
 import io.walrus.node.storage.packed.PackedSegment;
-import io.walrus.node.segment.Refusals;
 import java.util.HashSet;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -32,6 +32,7 @@ final class PackedReplacement {
     private final PackedCopy blocks;
     private final HashJob hashing;
     private final Set<Integer> triedSources = new HashSet<>();
+    private OptionalLong begunMillis = OptionalLong.empty();
 
     PackedReplacement(
             SegmentStore store,
@@ -48,8 +49,14 @@ final class PackedReplacement {
         this.hashing = store.replicas().hashJob(segment, count, store.packOptions());
     }
 
-    long sinceMillis() {
-        return sinceMillis;
+    PackingPlan.Waited waitedAt(long nowMillis) {
+        return new PackingPlan.Waited(
+                nowMillis - sinceMillis, nowMillis - begunMillis.orElse(nowMillis));
+    }
+
+    /** Notes that another replica is at work. Only the first call counts. */
+    void onBegun(long nowMillis) {
+        begunMillis = OptionalLong.of(begunMillis.orElse(nowMillis));
     }
 
     /** Each node is tried once, so the attempts come to an end. */

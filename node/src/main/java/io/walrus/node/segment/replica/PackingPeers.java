@@ -63,12 +63,12 @@ public final class PackingPeers {
      * @param ignored the nodes whose blocks this node has already tried
      */
     CompletionStage<PackingPlan> plan(
-            StoredSegment segment, Set<Integer> ignored, long waitedMillis) {
+            StoredSegment segment, Set<Integer> ignored, PackingPlan.Waited waited) {
         ClusterMetadata view = links.view();
         Optional<TopicMetadata> topic = segment.topic().knownIn(view);
         Optional<SegmentMetadata> known = segment.knownIn(view);
         if (topic.isEmpty() || known.isEmpty()) {
-            return CompletableFuture.completedStage(new PackingPlan.Wait(false));
+            return CompletableFuture.completedStage(PackingPlan.Wait.FOR_START);
         }
         Set<Integer> live = liveNodes.get();
         List<Integer> order = PackingPlan.orderOf(view, topic.get(), known.get(), live);
@@ -79,26 +79,26 @@ public final class PackingPeers {
                         .filter(node -> !silent.contains(node))
                         .toList();
         // A node that is short of space takes blocks that are ready, but waits for none.
-        boolean mayWait = !view.traitsOf(links.self()).isNearlyFull();
+        Set<Integer> awaited = view.traitsOf(links.self()).isNearlyFull() ? Set.of() : live;
+        long packingMillis = slowestMillis(segment);
         return Stages.each(asked, node -> ask(node, segment))
+                .thenApply(answers -> byNode(asked, answers, awaited))
                 .thenApply(
-                        answers -> {
-                            Map<Integer, PackingStatus> others = new HashMap<>();
-                            for (int i = 0; i < asked.size(); i++) {
-                                int node = asked.get(i);
-                                PackingStatus status = answers.get(i);
-                                if (status.state() == State.PACKED
-                                        || (mayWait && live.contains(node))) {
-                                    others.put(node, status);
-                                }
-                            }
-                            return PackingPlan.choose(
-                                    links.self(),
-                                    order,
-                                    others,
-                                    waitedMillis,
-                                    slowestMillis(segment));
-                        });
+                        others ->
+                                PackingPlan.choose(
+                                        links.self(), order, others, waited, packingMillis));
+    }
+
+    /** Leaves out the promises of the nodes that are not worth waiting for. */
+    private static Map<Integer, PackingStatus> byNode(
+            List<Integer> nodes, List<PackingStatus> answers, Set<Integer> awaited) {
+        var found = new HashMap<Integer, PackingStatus>();
+        for (int i = 0; i < nodes.size(); i++) {
+            if (answers.get(i).state() == State.PACKED || awaited.contains(nodes.get(i))) {
+                found.put(nodes.get(i), answers.get(i));
+            }
+        }
+        return found;
     }
 
     /** Passes all of a node's blocks to a sink, which sets the pace. */

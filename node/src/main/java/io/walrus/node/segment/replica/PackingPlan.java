@@ -26,9 +26,20 @@ sealed interface PackingPlan {
     /**
      * It asks again later.
      *
+     * @param hasBegun whether another replica is compressing the segment
      * @param expectsBlocks whether it is worth hashing its own entries in the meantime
      */
-    record Wait(boolean expectsBlocks) implements PackingPlan {}
+    record Wait(boolean hasBegun, boolean expectsBlocks) implements PackingPlan {
+        static final Wait FOR_START = new Wait(false, false);
+    }
+
+    /**
+     * How long this node has waited.
+     *
+     * @param totalMillis since it first asked
+     * @param begunMillis since it first found another replica at work, or 0
+     */
+    record Waited(long totalMillis, long begunMillis) {}
 
     record Copy(int source, PackingStatus status) implements PackingPlan {}
 
@@ -50,14 +61,13 @@ sealed interface PackingPlan {
 
     /**
      * @param others the reports of the other replicas whose blocks would suit this node
-     * @param waitedMillis the time since this node first asked
      * @param packingMillis the longest time that a healthy node needs to compress the segment
      */
     static PackingPlan choose(
             int self,
             List<Integer> order,
             Map<Integer, PackingStatus> others,
-            long waitedMillis,
+            Waited waited,
             long packingMillis) {
         int queuedBefore = 0;
         PackingPlan plan = new Pack();
@@ -67,15 +77,15 @@ sealed interface PackingPlan {
                 return new Copy(node, status);
             }
             if (status.state() == State.PACKING
-                    && waitedMillis < order.size() * TURN_MILLIS + packingMillis) {
-                plan = new Wait(status.isCompressible());
+                    && waited.begunMillis() < TURN_MILLIS + packingMillis) {
+                plan = new Wait(true, status.isCompressible());
             }
             if (status.state() == State.QUEUED && order.indexOf(node) < order.indexOf(self)) {
                 queuedBefore++;
             }
         }
-        return plan instanceof Pack && waitedMillis < queuedBefore * TURN_MILLIS
-                ? new Wait(false)
+        return plan instanceof Pack && waited.totalMillis() < queuedBefore * TURN_MILLIS
+                ? Wait.FOR_START
                 : plan;
     }
 }

@@ -351,8 +351,8 @@ public final class SegmentPacker extends JobRunner {
 
     private CompletionStage<Boolean> share(Task task, boolean isFirst) {
         PackedReplacement replacement = replacementFor(task);
-        long waitedMillis = nowMillis() - replacement.sinceMillis();
-        return peers.plan(task.segment(), replacement.triedSources(), waitedMillis)
+        PackingPlan.Waited waited = replacement.waitedAt(nowMillis());
+        return peers.plan(task.segment(), replacement.triedSources(), waited)
                 .thenCompose(plan -> follow(plan, task, replacement, isFirst));
     }
 
@@ -375,6 +375,9 @@ public final class SegmentPacker extends JobRunner {
                     .thenApply(ended -> false);
         }
         if (plan instanceof PackingPlan.Wait wait) {
+            if (wait.hasBegun()) {
+                replacement.onBegun(nowMillis());
+            }
             return wait.expectsBlocks()
                     ? runSteps(task, replacement.hashing()).thenApply(hashed -> true)
                     : CompletableFuture.completedStage(true);

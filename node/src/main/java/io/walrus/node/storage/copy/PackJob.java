@@ -15,8 +15,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rewrites this node's copy of a sealed segment into the packed form, a few blocks per step. Readers
- * use the original until the last step has made the packed form durable.
+ * Rewrites this node's copy of a sealed segment into the packed form, a few blocks per step.
+ * Readers use the original until the last step has made the packed form durable.
  */
 public final class PackJob implements SegmentJob {
 
@@ -160,7 +160,10 @@ public final class PackJob implements SegmentJob {
 
     private void checkSample(PackedWriter out) {
         // The original also has frame headers, and its entries may differ in size.
-        double readBytes = Math.max((double) reader.entryBytes(), (double) logicalBytes * reader.next() / count);
+        double readBytes =
+                Math.max(
+                        (double) reader.entryBytes(),
+                        (double) logicalBytes * reader.next() / count);
         if (state == State.RUNNING && !isCompressible && out.blockCount() >= SAMPLE_BLOCKS) {
             isCompressible = hasShrunk(out, readBytes);
             if (!isCompressible) {

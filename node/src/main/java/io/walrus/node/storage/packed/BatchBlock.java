@@ -102,7 +102,11 @@ final class BatchBlock {
 
     /** See {@link SealedBatchBuilder} for the records that need an opaque batch. */
     static StoredBlock encode(
-            PackedBlock block, BlockCodec codec, boolean isThorough, boolean isOpaque, ScratchArrays arrays) {
+            PackedBlock block,
+            BlockCodec codec,
+            boolean isThorough,
+            boolean isOpaque,
+            ScratchArrays arrays) {
         var encoder = new Encoder(block, isOpaque, arrays);
         block.visit(0, encoder);
         return encoder.finish(codec, isThorough);
@@ -284,7 +288,8 @@ final class BatchBlock {
 
         Encoder(PackedBlock block, boolean isOpaque, ScratchArrays arrays) {
             this.block = block;
-            this.records = new SealedBatchBuilder(block.count(), block.entryBytes(), isOpaque, arrays);
+            this.records =
+                    new SealedBatchBuilder(block.count(), block.entryBytes(), isOpaque, arrays);
             this.batchOffset = block.offset(0);
         }
 

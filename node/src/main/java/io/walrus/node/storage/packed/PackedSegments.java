@@ -202,12 +202,12 @@ public final class PackedSegments {
 
     private PackedSegment readerOf(StoredSegment segment, String stream, StoredBlock header) {
         return new PackedSegment(
-                        new BlockSource.InLog(wal, stream),
-                        header.format(),
-                        header.countInHeader(),
-                        cache,
-                        descriptions.cache(),
-                        () -> foundDamage(segment));
+                new BlockSource.InLog(wal, stream),
+                header.format(),
+                header.countInHeader(),
+                cache,
+                descriptions.cache(),
+                () -> foundDamage(segment));
     }
 
     /** Makes a copy that was moved aside readable, if it is in the packed form. It may block. */
@@ -429,19 +429,19 @@ public final class PackedSegments {
     }
 
     long storeBlocks(StoredSegment segment, long fromBlock, List<Buffer> blocks) {
-                    // All blocks of a stream have one codec, so a start checks only the header.
-                    List<ByteBuffer> checked =
-                            blocks.stream()
-                                    .map(block -> checked(block).in(codec).bytes())
-                                    .map(ByteBuffer::wrap)
-                                    .toList();
-                    if (blockCount(segment) != fromBlock) {
-                        throw new SegmentStateException(
-                                "expected block %d of %s, got block %d"
-                                        .formatted(blockCount(segment), segment, fromBlock));
-                    }
-                    appendTogether(segment, checked);
-                    return blockCount(segment);
+        // All blocks of a stream have one codec, so a start checks only the header.
+        List<ByteBuffer> checked =
+                blocks.stream()
+                        .map(block -> checked(block).in(codec).bytes())
+                        .map(ByteBuffer::wrap)
+                        .toList();
+        if (blockCount(segment) != fromBlock) {
+            throw new SegmentStateException(
+                    "expected block %d of %s, got block %d"
+                            .formatted(blockCount(segment), segment, fromBlock));
+        }
+        appendTogether(segment, checked);
+        return blockCount(segment);
     }
 
     void appendTogether(StoredSegment segment, List<ByteBuffer> blocks) {
