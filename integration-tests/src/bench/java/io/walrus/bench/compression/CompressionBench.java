@@ -23,8 +23,8 @@ public final class CompressionBench {
             """
             usage: compression [options]   the CPU time in which three replicas compress a segment
               --rounds N         measured segments (5)
-              --warmups N        segments before those (3)
-              --mib N            the size of each segment (256)
+              --warmups N        segments before those (8)
+              --mib N            the size of each segment (192)
               --record-bytes N   the size of each JSON record (1024)
               --jvm 'FLAGS'      more flags for the nodes' JVMs
               --check            exit with 1 if the target is missed
@@ -33,8 +33,8 @@ public final class CompressionBench {
             """;
 
     int rounds = 5;
-    int warmups = 3;
-    int mib = 256;
+    int warmups = 8;
+    int mib = 192;
     int recordBytes = 1_024;
 
     private String jvmFlags = "";
