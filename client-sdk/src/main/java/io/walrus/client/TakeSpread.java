@@ -9,7 +9,8 @@ import java.util.List;
  *
  * <p>A take lasts as long as a replicated write. If each served one partition, an entry would wait
  * for the takes of all the others. Under a backlog, however, one partition fills a whole take, and
- * dividing it would only add writes. A take is therefore divided into parts of about the size that the previous one has found. They double while all entries come from one partition.
+ * dividing it would only add writes. A take is therefore divided into parts of about the size that
+ * the previous one has found. They double while all entries come from one partition.
  *
  * @param partEntries the room that a partition is expected to need
  */
@@ -39,11 +40,13 @@ record TakeSpread(int partEntries, long partBytes) {
             bytesMax = Math.max(bytesMax, bytes);
         }
         boolean isSkewed = parts > 1 && entriesMax == taken.size();
-        return new TakeSpread(Math.max(2, isSkewed ? 2 * entriesMax : entriesMax), 2 * bytesMax + 1);
+        return new TakeSpread(
+                Math.max(2, isSkewed ? 2 * entriesMax : entriesMax), 2 * bytesMax + 1);
     }
 
     int partsOf(GroupCommand.Take take) {
-        long fitting = Math.min((take.maxEntries() - 1) / partEntries + 1, take.maxBytes() / partBytes);
+        long fitting =
+                Math.min((take.maxEntries() - 1) / partEntries + 1, take.maxBytes() / partBytes);
         return (int) Math.max(1, Math.min(TakenPart.COUNT_MAX, fitting));
     }
 }

@@ -2,10 +2,10 @@ package io.walrus.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Collections;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.protocol.GroupCommand;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

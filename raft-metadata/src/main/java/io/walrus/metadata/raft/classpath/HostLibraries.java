@@ -1,10 +1,9 @@
 package io.walrus.metadata.raft.classpath;
 
-import java.util.HashSet;
-import com.alipay.sofa.jraft.util.JRaftServiceLoader;
-import com.alipay.sofa.jraft.rpc.RaftRpcFactory;
 import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
+import com.alipay.sofa.jraft.rpc.RaftRpcFactory;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
+import com.alipay.sofa.jraft.util.JRaftServiceLoader;
 import com.google.protobuf.Message;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -12,6 +11,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.security.CodeSource;
+import java.util.HashSet;
 
 /** Rejects library versions that would otherwise fail later, with an error that hides the cause. */
 public final class HostLibraries {
@@ -83,14 +83,14 @@ public final class HostLibraries {
         }
     }
 
-        /** JRaft registers its messages with a transport, and fails like this if it has none. */
-        private static boolean findsTransport() {
-            var names = new HashSet<String>();
-            JRaftServiceLoader.load(RaftRpcFactory.class)
-                    .classIterator()
-                    .forEachRemaining(provider -> names.add(provider.getName()));
-            return names.contains("io.walrus.metadata.raft.PortRpcFactory");
-        }
+    /** JRaft registers its messages with a transport, and fails like this if it has none. */
+    private static boolean findsTransport() {
+        var names = new HashSet<String>();
+        JRaftServiceLoader.load(RaftRpcFactory.class)
+                .classIterator()
+                .forEachRemaining(provider -> names.add(provider.getName()));
+        return names.contains("io.walrus.metadata.raft.PortRpcFactory");
+    }
 
     private static String protobufLocation() {
         try {

@@ -21,7 +21,8 @@ final class HostLibrariesTest {
         ClassLoader before = Thread.currentThread().getContextClassLoader();
         try (var loader = new UnmergedJar()) {
             Thread.currentThread().setContextClassLoader(loader);
-            Method check = loader.loadClass(HostLibraries.class.getName()).getMethod("requireProtobuf");
+            Method check =
+                    loader.loadClass(HostLibraries.class.getName()).getMethod("requireProtobuf");
 
             assertThatThrownBy(() -> check.invoke(null))
                     .cause()
@@ -40,7 +41,8 @@ final class HostLibrariesTest {
 
         private static URL[] classPath() throws IOException {
             var urls = new ArrayList<URL>();
-            for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+            for (String entry :
+                    System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
                 urls.add(Path.of(entry).toUri().toURL());
             }
             return urls.toArray(URL[]::new);
@@ -49,7 +51,10 @@ final class HostLibrariesTest {
         @Override
         public Enumeration<URL> findResources(String name) throws IOException {
             List<URL> found = Collections.list(super.findResources(name));
-            found.removeIf(url -> name.startsWith("META-INF/services/com.alipay") && !url.getPath().contains("jraft-core"));
+            found.removeIf(
+                    url ->
+                            name.startsWith("META-INF/services/com.alipay")
+                                    && !url.getPath().contains("jraft-core"));
             return Collections.enumeration(found);
         }
     }
