@@ -90,7 +90,7 @@ final class JacksonDefaults {
      * The mappers for one type, and what they have shown about its classes.
      *
      * @param type is kept because it is the weak key of a copy
-     * @param settings see {@link #settingsOf}
+     * @param settings see {@link Settings}
      * @param kotlin the plain mapper with Kotlin's module, if that could be added. It renames and
      *     reorders fields, so it writes only the values that the plain mapper would damage.
      * @param skipsUnasked whether they skip unknown fields although the application's mapper does

@@ -60,6 +60,8 @@ sealed interface PackingPlan {
     }
 
     /**
+     * Prefers finished blocks, then a replica that is at work or has its turn first.
+     *
      * @param others the reports of the other replicas whose blocks would suit this node
      * @param packingMillis the longest time that a healthy node needs to compress the segment
      */
