@@ -233,6 +233,10 @@ final class IdempotentAppends {
         return lanes.isAnyInUse();
     }
 
+    boolean isStraightToLeaders() {
+        return options.isStraightToLeaders();
+    }
+
     ClientMetrics metrics() {
         return options.getMetrics();
     }

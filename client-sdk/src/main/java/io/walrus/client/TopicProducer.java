@@ -366,9 +366,8 @@ final class TopicProducer {
     private List<PendingAppend> join(PendingAppend first, int countMax) {
         var joined = new ArrayList<PendingAppend>();
         joined.add(first);
-        // The feature level that checks the number of partitions also keeps outcomes separate.
         long bytesLeft =
-                Math.min(JOINED_BYTES_MAX, connection.joinedBytesMax(isChecked)) - first.bytes;
+                Math.min(JOINED_BYTES_MAX, connection.joinedBytesMax(isSeparable())) - first.bytes;
         while (joined.size() < countMax
                 && isNextJoinable(first)
                 && appends.firstWaiting().bytes <= bytesLeft) {
@@ -381,6 +380,14 @@ final class TopicProducer {
         return joined;
     }
 
+    /**
+     * The feature level that checks the number of partitions also keeps outcomes separate. A node
+     * that is not the leader would forward such entries one by one.
+     */
+    private boolean isSeparable() {
+        return isChecked && owner.isStraightToLeaders();
+    }
+
     private Command.OnTopic requestFor(List<PendingAppend> joined) {
         PendingAppend first = joined.get(0);
         if (joined.size() == 1) {
@@ -389,7 +396,7 @@ final class TopicProducer {
         var entries = new ArrayList<Buffer>(joined.size());
         joined.forEach(append -> entries.add(append.entries.get(0)));
         Command.OnTopic request = first.numbered(first.plain.topic(), entries);
-        return isChecked ? Fields.of(request).askingFor(KnownFields.SEPARATE).on(request) : request;
+        return isSeparable() ? Fields.of(request).askingFor(KnownFields.SEPARATE).on(request) : request;
     }
 
     private void markSent(PendingAppend append) {
