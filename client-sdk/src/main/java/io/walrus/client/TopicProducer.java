@@ -396,7 +396,9 @@ final class TopicProducer {
         var entries = new ArrayList<Buffer>(joined.size());
         joined.forEach(append -> entries.add(append.entries.get(0)));
         Command.OnTopic request = first.numbered(first.plain.topic(), entries);
-        return isSeparable() ? Fields.of(request).askingFor(KnownFields.SEPARATE).on(request) : request;
+        return isSeparable()
+                ? Fields.of(request).askingFor(KnownFields.SEPARATE).on(request)
+                : request;
     }
 
     private void markSent(PendingAppend append) {
