@@ -2,6 +2,7 @@ package io.walrus.it.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.wal.Backend;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.it.simulation.Network.Fault;
 import io.walrus.it.simulation.Network.Port;
@@ -306,6 +307,35 @@ final class ScriptedBadLinksTest {
                     }
                 });
         return value;
+    }
+
+    /** It takes its own queue for the distance to its peers, so only they find it late. */
+    @Test
+    void nodeThatHasBeenBusySinceItsStartIsNotDrained() {
+        var distance = new Fault.Slow(30);
+        Script.run(
+                time,
+                () -> new Script(time, 3, Backend.MAPPED, Setup.Rewriting.AS_IN_PRODUCTION, cluster -> cluster.network.impairFrom(3, distance)),
+                script -> restartIntoOverload(script, distance));
+    }
+
+    private void restartIntoOverload(Script script, Fault distance) {
+        Network network = script.cluster.network;
+        Machine busy = script.cluster.machine(3);
+        time.runFor(PROMISED_MILLIS);
+        busy.kill();
+        // Its peers do not find this delay late yet. It ends once the readers fill the queue.
+        network.impairFrom(busy.id, new Fault.Slow(170));
+        busy.start();
+        new Convergence(script.cluster).await();
+        script.cluster.awaitMayLead(busy);
+        rollTo(script, busy.id);
+        time.afterMillis(3_000, () -> network.impairFrom(busy.id, distance));
+        // The queue must build at the leader, not at the node that forwards the reads.
+        time.afterMillis(1_000, () -> network.limitSending(1, 0));
+
+        new Overload(script.clients, 0)
+                .runFor(Overload.Kind.READERS_FILL_TWO_LINKS, busy.id, 2 * PROMISED_MILLIS);
     }
 
     private static void rollTo(Script script, int node) {

@@ -288,15 +288,16 @@ public final class NodeMonitor implements MaintainedPart {
     private Work measureWork(Optional<WriteFault> fault, long now) {
         Optional<Long> typical = store.syncTimes().typicalMillis();
         syncMillis = typical.orElse(0L).intValue();
-        // A node whose own timers are late may find all replies prompt.
-        boolean isPausing = pauses.grade(now) != Grade.GOOD;
+        // A node may find all replies prompt if its own timers are late, or if its links were
+        // already full when it measured their fastest round trips.
+        boolean seemsLate = pauses.grade(now) != Grade.GOOD || isLateForAPeer();
         boolean isCalm =
-                !isPausing
+                !seemsLate
                         && syncMillis < SyncTimes.SLOW_MILLIS / 2
                         && !syncs.wasJustStrained(now)
                         && links.values().stream().noneMatch(link -> link.wasJustStrained(now));
         boolean isLate =
-                isPausing
+                seemsLate
                         || syncs.wasJustLate(now)
                         || links.values().stream().anyMatch(one -> one.wasJustLate(now));
         long read = store.replicas().servedBytes();
@@ -328,6 +329,12 @@ public final class NodeMonitor implements MaintainedPart {
                 disk.bytesPerSecond(),
                 reads.bytesPerSecond(),
                 fault.map(WriteFault::label).orElse(""));
+    }
+
+    private boolean isLateForAPeer() {
+        return current.values().stream()
+                .flatMap(report -> report.faults().stream())
+                .anyMatch(fault -> fault.peer() == self.nodeId());
     }
 
     private long peersRate(ToLongFunction<Work> rate, double quantile) {
