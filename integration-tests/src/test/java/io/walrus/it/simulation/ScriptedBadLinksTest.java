@@ -2,7 +2,6 @@ package io.walrus.it.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.walrus.wal.Backend;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.it.simulation.Network.Fault;
 import io.walrus.it.simulation.Network.Port;
@@ -10,6 +9,7 @@ import io.walrus.metadata.ClusterMetadata;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.HealthCode;
 import io.walrus.protocol.Reply;
+import io.walrus.wal.Backend;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -315,7 +315,13 @@ final class ScriptedBadLinksTest {
         var distance = new Fault.Slow(30);
         Script.run(
                 time,
-                () -> new Script(time, 3, Backend.MAPPED, Setup.Rewriting.AS_IN_PRODUCTION, cluster -> cluster.network.impairFrom(3, distance)),
+                () ->
+                        new Script(
+                                time,
+                                3,
+                                Backend.MAPPED,
+                                Setup.Rewriting.AS_IN_PRODUCTION,
+                                cluster -> cluster.network.impairFrom(3, distance)),
                 script -> restartIntoOverload(script, distance));
     }
 

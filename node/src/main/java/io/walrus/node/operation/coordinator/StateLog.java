@@ -15,13 +15,19 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the records of one term, in order, in the term's segment and no other. All records that
  * wait share one write.
+ *
+ * <p>Two writes may be in flight, so that a request does not wait for the previous one's quorum
+ * before its own. The second is conditional on the offset after the first, so it leaves no gap.
  *
  * <p>Storing a record proves that this node is still the coordinator. A reply that stores none
  * waits for {@link #confirmed} instead. After a write has failed or its outcome is unknown, the log
@@ -42,6 +48,8 @@ public final class StateLog {
      */
     private static final int TIMES_SNAPSHOT = 3;
 
+    private static final long UNKNOWN_END = -1;
+
     private static final AppendResult.Failed UNANSWERED =
             new AppendResult.Failed(
                     ErrorCode.UNKNOWN,
@@ -51,6 +59,7 @@ public final class StateLog {
 
     private final CoordinatorNode node;
     private final StoredSegment segment;
+    private final Supplier<OptionalLong> baseOffset;
     private final String owner;
     private final Runnable afterWrite;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
@@ -58,13 +67,28 @@ public final class StateLog {
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private @Nullable RefusedException broken;
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+    private @Nullable Buffer offered;
     private long bytes;
     private long snapshotBytes;
 
+    /** The offset in the segment after the writes that have started, if they all succeed. */
+    private long end = UNKNOWN_END;
+
+    /** Completes once the latest write is settled, with its failure. Only rounds use it. */
+    private CompletableFuture<Optional<AppendResult.Failed>> latest =
+            CompletableFuture.completedFuture(Optional.empty());
+
     /**
+     * @param baseOffset the topic offset of the segment's first entry, once that is known
      * @param afterWrite runs when a write has succeeded, and when the log breaks or ends
      */
-    StateLog(CoordinatorNode node, StoredSegment segment, String owner, Runnable afterWrite) {
+    StateLog(
+            CoordinatorNode node,
+            StoredSegment segment,
+            Supplier<OptionalLong> baseOffset,
+            String owner,
+            Runnable afterWrite) {
+        this.baseOffset = baseOffset;
         this.node = node;
         this.segment = segment;
         this.owner = owner;
@@ -82,6 +106,7 @@ public final class StateLog {
     private synchronized CompletionStage<Void> add(Buffer record, boolean needsSync) {
         if (broken == null) {
             last = new CompletableFuture<>();
+            offered = null;
             waiting.add(new Waiting(record, needsSync, last));
             bytes += record.length();
         }
@@ -111,7 +136,7 @@ public final class StateLog {
         return stored;
     }
 
-    /** Writes the queued records, after the write in progress and any {@link WriteCork}. */
+    /** Writes the queued records, after any {@link WriteCork}. */
     public void flush() {
         if (hasWaiting()) {
             WriteCork.request(writing);
@@ -127,9 +152,10 @@ public final class StateLog {
             if (broken != null || !last.isDone()) {
                 return;
             }
+            offered = record;
             bytes += record.length();
         }
-        append(List.of(record));
+        writing.request();
     }
 
     /** Completes when all records that were added so far are stored. */
@@ -206,19 +232,48 @@ public final class StateLog {
         return !waiting.isEmpty();
     }
 
-    private CompletionStage<Void> writeNext() {
+    /** Ends when the write before this round's has been settled. */
+    private CompletionStage<?> writeNext() {
+        takeOffered().ifPresent(record -> append(List.of(record), OptionalLong.empty()));
+        CompletableFuture<Optional<AppendResult.Failed>> earlier = latest;
+        boolean overlaps = !earlier.isDone();
+        OptionalLong at = overlaps ? topicOffsetOfEnd() : OptionalLong.empty();
+        if (overlaps && at.isEmpty()) {
+            writing.request();
+            return earlier;
+        }
         List<Waiting> next = next();
         if (next.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        var done = new CompletableFuture<Void>();
-        write(next).whenComplete((result, failure) -> settle(next, result, done));
-        return done;
+        var done = new CompletableFuture<Optional<AppendResult.Failed>>();
+        latest = done;
+        var unused =
+                earlier.thenAcceptBoth(
+                        write(next, at).exceptionally(failure -> UNANSWERED),
+                        (failure, own) ->
+                                settle(next, failure.isEmpty() ? own : failure.get(), done));
+        return earlier;
     }
 
-    private CompletionStage<AppendResult> write(List<Waiting> records) {
+    /** No write is in flight beside an offered record, since adding another record drops it. */
+    private synchronized Optional<Buffer> takeOffered() {
+        Optional<Buffer> taken = Optional.ofNullable(offered);
+        offered = null;
+        end = taken.isPresent() ? UNKNOWN_END : end;
+        return taken;
+    }
+
+    private synchronized OptionalLong topicOffsetOfEnd() {
+        OptionalLong base = baseOffset.get();
+        return end == UNKNOWN_END || base.isEmpty()
+                ? OptionalLong.empty()
+                : OptionalLong.of(base.getAsLong() + end);
+    }
+
+    private CompletionStage<AppendResult> write(List<Waiting> records, OptionalLong at) {
         CompletionStage<AppendResult> appended =
-                append(records.stream().map(Waiting::record).toList());
+                append(records.stream().map(Waiting::record).toList(), at);
         return records.stream().anyMatch(Waiting::needsSync)
                 ? appended.thenCompose(this::syncIfStored)
                 : appended;
@@ -239,27 +294,40 @@ public final class StateLog {
             size += waiting.element().record().length();
             next.add(waiting.remove());
         }
+        end += end == UNKNOWN_END ? 0 : next.size();
         return next;
     }
 
     /** Names the segment and the topic's id, so that a former coordinator cannot write. */
-    private CompletionStage<AppendResult> append(List<Buffer> records) {
+    private CompletionStage<AppendResult> append(List<Buffer> records, OptionalLong at) {
+        var request =
+                AppendRequest.ofLeader(segment, records.stream().map(Payloads::copyOf).toList());
         return node.append(
-                segment.topic().name(),
-                AppendRequest.ofLeader(segment, records.stream().map(Payloads::copyOf).toList()));
+                segment.topic().name(), at.isEmpty() ? request : request.onlyAt(at.getAsLong()));
     }
 
-    /** The next write starts before the replies are sent, and never after a failure. */
-    private void settle(List<Waiting> written, AppendResult result, CompletableFuture<Void> done) {
-        if (result instanceof AppendResult.Stored) {
+    /**
+     * A write shares the failure of the one before it, because it is stored only if that one is.
+     */
+    private void settle(
+            List<Waiting> written,
+            AppendResult result,
+            CompletableFuture<Optional<AppendResult.Failed>> done) {
+        if (result instanceof AppendResult.Stored stored) {
+            learnEnd(stored.firstOffset() + written.size());
             flush();
-            done.complete(null);
             written.forEach(one -> one.stored().complete(null));
+            done.complete(Optional.empty());
         } else {
-            refuse(written, result instanceof AppendResult.Failed failed ? failed : UNANSWERED);
-            done.complete(null);
+            var failure = result instanceof AppendResult.Failed failed ? failed : UNANSWERED;
+            refuse(written, failure);
+            done.complete(Optional.of(failure));
         }
         afterWrite.run();
+    }
+
+    private synchronized void learnEnd(long offset) {
+        end = end == UNKNOWN_END ? offset : end;
     }
 
     /** What was written may be stored if the result says so; what still waits is not. */

@@ -15,6 +15,7 @@ import io.walrus.node.task.TopicFailure;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -66,12 +67,20 @@ final class Term<C extends Coordinator> {
         this.segment = segment;
         this.machine = machine;
         this.ticker = Ticker.started(runtime.scheduler, TICK_MILLIS, this::tick);
-        this.log = new StateLog(runtime.node, segment, machine.owner(), ticker::request);
+        this.log =
+                new StateLog(
+                        runtime.node, segment, this::baseOffset, machine.owner(), ticker::request);
         this.failures = new FailureLog(() -> "loading " + machine.owner());
     }
 
     StoredSegment segment() {
         return segment;
+    }
+
+    private OptionalLong baseOffset() {
+        return segment.knownIn(runtime.metadata.view())
+                .map(SegmentMetadata::baseOffset)
+                .orElse(OptionalLong.empty());
     }
 
     /** Returns whether the segment is still open on this node. */

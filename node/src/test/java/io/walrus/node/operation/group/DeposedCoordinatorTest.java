@@ -64,6 +64,25 @@ class DeposedCoordinatorTest {
     }
 
     @Test
+    void takeIsWrittenWhileAnAcknowledgementIsInFlight() {
+        group.set(0);
+        group.put("a");
+        group.put("b");
+        var ack = new GroupCommand.Acknowledge("t", "g", group.take(1));
+        group.slowTopic = group.ownName();
+        CompletableFuture<Reply> acknowledged = group.send(ack);
+        CompletableFuture<Reply> taken = group.send(OneGroup.takeCommand(1));
+
+        group.delayedAnswers.removeLast().run();
+        assertThat(acknowledged).isNotDone();
+        assertThat(taken).isNotDone();
+        group.delayedAnswers.removeLast().run();
+
+        assertThat(acknowledged).isCompletedWithValue(Reply.ok());
+        assertThat(taken).isCompletedWithValueMatching(Reply.Entries.class::isInstance);
+    }
+
+    @Test
     void leaseIsCheckedAfterEarlierRecordsAreStored() {
         group.set(0);
         group.put("a");
