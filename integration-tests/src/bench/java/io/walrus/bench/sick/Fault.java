@@ -57,9 +57,17 @@ enum Fault implements Condition {
             case NARROW_LINK -> hosts.limitSending(node, 250_000);
             case PAUSES -> hosts.server(node).pauseRepeatedly(Duration.ofSeconds(1));
             case CPU_LIMIT -> hosts.server(node).limitProcessor(5);
-            case CRASH_LOOP -> hosts.server(node).crashEvery(Duration.ofSeconds(15));
+            case CRASH_LOOP -> startCrashLoop(hosts, node);
             case KILLED -> hosts.server(node).kill();
         }
+    }
+
+    /** From a machine of its own, a starting server could not take its peers' processor time. */
+    private static void startCrashLoop(FaultyHosts hosts, int node) throws IOException {
+        for (int each : FaultyHosts.NODES) {
+            hosts.server(each).isolateProcessor();
+        }
+        hosts.server(node).crashEvery(Duration.ofSeconds(15));
     }
 
     private static void impairLinks(

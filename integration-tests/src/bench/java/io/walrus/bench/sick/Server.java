@@ -67,6 +67,9 @@ final class Server implements Closeable {
         if (isKilled) {
             process = command.start();
             isKilled = false;
+            if (processor != null) {
+                processor.add(process);
+            }
         }
     }
 
@@ -98,12 +101,17 @@ final class Server implements Closeable {
         }
     }
 
-    synchronized void limitProcessor(int percentOfCore) throws IOException {
+    /** Gives the server a cgroup, so that its share does not depend on how many threads it runs. */
+    synchronized void isolateProcessor() throws IOException {
         if (processor == null) {
             processor = new ControlGroup("cpu");
+            processor.add(process);
         }
-        processor.set(QUOTA, Long.toString(PERIOD_MICROS * percentOfCore / 100));
-        processor.add(process);
+    }
+
+    synchronized void limitProcessor(int percentOfCore) throws IOException {
+        isolateProcessor();
+        requireNonNull(processor).set(QUOTA, Long.toString(PERIOD_MICROS * percentOfCore / 100));
     }
 
     /** Returns the total length of the periods in which the server has used up its quota. */

@@ -27,6 +27,10 @@ final class Trial {
     static final int POLL_MILLIS = 200;
 
     private static final Duration NORMAL_BEFORE = Duration.ofSeconds(2);
+
+    /** A crash loop leaves the other servers no processor time to compile their code. */
+    private static final Duration WARM_UP = Duration.ofSeconds(30);
+
     private static final Duration OBSERVATION_INTERVAL = Duration.ofSeconds(1);
 
     /** An entry that is late after this much normal service is reported as a relapse. */
@@ -98,6 +102,9 @@ final class Trial {
     void hold(Cluster cluster, FaultyHosts hosts) throws Exception {
         // Every product gets the same total, however many kinds of client it serves.
         loads.forEach(load -> load.start((double) options.entriesPerSecond / loads.size()));
+        if (plan.condition() == Fault.CRASH_LOOP) {
+            Thread.sleep(WARM_UP.toMillis());
+        }
         hosts.await(
                 "normal service before the fault",
                 () -> loads.stream().allMatch(load -> isNormalFor(NORMAL_BEFORE, load)));
