@@ -3,10 +3,11 @@ package io.walrus.bench.aging;
 import static io.walrus.bench.Comparisons.number;
 
 import io.walrus.bench.BenchCluster;
+import io.walrus.bench.OptionParser;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** The command line of the {@code aging} suite. The fields do not change after parsing. */
@@ -57,22 +58,13 @@ final class AgingOptions {
 
     /** Parses the arguments that follow the name of the suite. */
     AgingOptions(List<String> arguments) {
-        Iterator<String> rest = arguments.iterator();
-        while (rest.hasNext()) {
-            String name = rest.next();
-            switch (name) {
-                case "--check" -> check = true;
-                case "--list" -> listsRows = true;
-                case "--quick" -> shrink();
-                default -> {
-                    if (!rest.hasNext()) {
-                        throw new IllegalArgumentException(
-                                "unknown option or missing value: " + name);
-                    }
-                    set(name, rest.next());
-                }
-            }
-        }
+        OptionParser.parse(
+                arguments,
+                Map.of(
+                        "--check", () -> check = true,
+                        "--list", () -> listsRows = true,
+                        "--quick", this::shrink),
+                this::set);
     }
 
     BenchCluster.Setup setup() {

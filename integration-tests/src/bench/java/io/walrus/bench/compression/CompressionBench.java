@@ -5,13 +5,14 @@ import static io.walrus.bench.Comparisons.number;
 import io.walrus.bench.BenchCluster;
 import io.walrus.bench.Comparison;
 import io.walrus.bench.Comparisons;
+import io.walrus.bench.OptionParser;
 import io.walrus.metadata.FeatureLevel;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The {@code compression} suite and its options, which do not change after parsing. The exit code
@@ -27,6 +28,7 @@ public final class CompressionBench {
               --mib N            the size of each segment (192)
               --record-bytes N   the size of each JSON record (1024)
               --jvm 'FLAGS'      more flags for the nodes' JVMs
+              --quick            a smoke test
               --check            exit with 1 if the target is missed
               --dir DIR          where the nodes keep their data (target/bench-data)
               --results DIR      where the table and the logs go (target/bench-results)
@@ -42,24 +44,16 @@ public final class CompressionBench {
     private Path dir = Path.of("target", "bench-data");
     private Path results = Path.of("target", "bench-results");
 
-    private CompressionBench(Iterator<String> arguments) {
-        while (arguments.hasNext()) {
-            String name = arguments.next();
-            if (name.equals("--check")) {
-                check = true;
-            } else if (arguments.hasNext()) {
-                set(name, arguments.next());
-            } else {
-                throw new IllegalArgumentException("unknown option or missing value: " + name);
-            }
-        }
+    private CompressionBench(List<String> arguments) {
+        OptionParser.parse(
+                arguments, Map.of("--check", () -> check = true, "--quick", this::shrink), this::set);
     }
 
     /** Runs the suite and returns the exit code. */
     public static int run(String[] args, PrintStream out, PrintStream progress) throws IOException {
         CompressionBench bench;
         try {
-            bench = new CompressionBench(List.of(args).listIterator(1));
+            bench = new CompressionBench(List.of(args).subList(1, args.length));
         } catch (IllegalArgumentException bad) {
             progress.println(bad.getMessage() + "\n" + USAGE);
             return 2;
@@ -80,6 +74,12 @@ public final class CompressionBench {
         // A compiler thread that ended would take its CPU time out of the compilers' sum.
         String flags = "-XX:-UseDynamicNumberOfCompilerThreads " + jvmFlags;
         return new BenchCluster.Setup(dir, results, flags, Duration.ofMinutes(2));
+    }
+
+    private void shrink() {
+        rounds = 1;
+        warmups = 0;
+        mib = 8;
     }
 
     private void set(String name, String value) {

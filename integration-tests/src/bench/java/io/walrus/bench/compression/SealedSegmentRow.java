@@ -10,12 +10,11 @@ import io.walrus.bench.BenchCluster;
 import io.walrus.bench.Comparison;
 import io.walrus.bench.Comparison.Figure;
 import io.walrus.bench.kafka.PerfTools;
+import io.walrus.bench.machine.ProcessorTime;
 import io.walrus.node.storage.packed.PackOptions;
 import io.walrus.protocol.Command;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -29,8 +28,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 /**
  * A Kafka producer fills one segment with uncompressed JSON records, and the segment is sealed. The
  * row counts the CPU time of the three node processes from the rollover until all replicas are
- * compressed, less what they use in as much idle time, apart from compiling. The reference compresses the same values
- * with zstd, at the nodes' level and in blocks of their size.
+ * compressed, less what they use in as much idle time, apart from compiling. The reference
+ * compresses the same values with zstd, at the nodes' level and in blocks of their size.
  */
 final class SealedSegmentRow {
 
@@ -193,28 +192,8 @@ final class SealedSegmentRow {
     }
 
     private Clocks clocks() throws IOException {
-        long allNanos = 0;
-        long compilerNanos = 0;
-        for (ProcessHandle node : cluster.processes()) {
-            allNanos += node.info().totalCpuDuration().orElseThrow().toNanos();
-            Path threads = Path.of("/proc", Long.toString(node.pid()), "task");
-            try (var all = Files.newDirectoryStream(threads)) {
-                for (Path thread : all) {
-                    compilerNanos += compilerNanosOf(thread);
-                }
-            }
-        }
-        return new Clocks(System.nanoTime(), compilerNanos, allNanos - compilerNanos);
-    }
-
-    private static long compilerNanosOf(Path thread) {
-        try {
-            return Files.readString(thread.resolve("comm")).contains(" Compiler")
-                    ? Long.parseLong(Files.readString(thread.resolve("schedstat")).split(" ", 2)[0])
-                    : 0;
-        } catch (IOException ended) {
-            return 0;
-        }
+        ProcessorTime used = ProcessorTime.of(cluster.processes());
+        return new Clocks(System.nanoTime(), used.compilerNanos(), used.nanosWithoutCompiler());
     }
 
     private double perGb(double amount) {

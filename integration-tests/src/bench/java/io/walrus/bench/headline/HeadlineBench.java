@@ -3,6 +3,7 @@ package io.walrus.bench.headline;
 import io.walrus.bench.Build;
 import io.walrus.bench.Comparisons;
 import io.walrus.bench.EngineBench;
+import io.walrus.bench.OptionParser;
 import io.walrus.bench.Samples;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.wire.NatsCluster;
@@ -14,8 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -60,7 +61,7 @@ public final class HeadlineBench {
     public static int run(String[] args, PrintStream out, PrintStream progress) throws Exception {
         var bench = new HeadlineBench(out, progress);
         try {
-            bench.parse(List.of(args).listIterator(1));
+            bench.parse(List.of(args).subList(1, args.length));
         } catch (IllegalArgumentException bad) {
             progress.println(bad.getMessage() + "\n" + USAGE);
             return 2;
@@ -226,22 +227,14 @@ public final class HeadlineBench {
                 .toList();
     }
 
-    private void parse(Iterator<String> arguments) {
-        while (arguments.hasNext()) {
-            String name = arguments.next();
-            switch (name) {
-                case "--list" -> listsParts = true;
-                case "--report" -> parts = List.of();
-                case "--quick" -> isQuick = true;
-                default -> {
-                    if (!arguments.hasNext()) {
-                        throw new IllegalArgumentException(
-                                "unknown option or missing value: " + name);
-                    }
-                    set(name, arguments.next());
-                }
-            }
-        }
+    private void parse(List<String> arguments) {
+        OptionParser.parse(
+                arguments,
+                Map.of(
+                        "--list", () -> listsParts = true,
+                        "--report", () -> parts = List.of(),
+                        "--quick", () -> isQuick = true),
+                this::set);
     }
 
     private void set(String name, String value) {

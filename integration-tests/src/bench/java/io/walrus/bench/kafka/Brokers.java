@@ -6,6 +6,7 @@ import io.walrus.bench.Build;
 import io.walrus.bench.Comparison;
 import io.walrus.bench.engine.KafkaBrokerMain;
 import io.walrus.bench.machine.Machine;
+import io.walrus.bench.machine.ProcessorTime;
 import io.walrus.bench.wire.ClassCache;
 import io.walrus.bench.wire.Peers;
 import java.io.IOException;
@@ -402,7 +403,7 @@ final class Brokers implements AutoCloseable {
     }
 
     ProcessorTime processorTime() throws IOException {
-        return ProcessorTime.of(processes);
+        return ProcessorTime.of(processes.stream().map(Process::toHandle).toList());
     }
 
     /** Returns the disk space that the file system has allocated to all nodes. */

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.vertx.core.Vertx;
 import io.walrus.bench.kafka.KafkaRow.Measure;
 import io.walrus.bench.kafka.KafkaRow.Workload;
+import io.walrus.bench.machine.ProcessorTime;
 import io.walrus.bench.machine.WarmMemory;
 import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientOptions;

@@ -2,12 +2,13 @@ package io.walrus.bench.kafka;
 
 import io.walrus.bench.Build;
 import io.walrus.bench.Comparisons;
+import io.walrus.bench.OptionParser;
 import io.walrus.bench.machine.WarmMemory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -71,32 +72,25 @@ final class KafkaOptions {
 
     /** Parses the arguments that follow the name of the suite. */
     KafkaOptions(List<String> arguments) {
-        Iterator<String> rest = arguments.iterator();
-        while (rest.hasNext()) {
-            String name = rest.next();
-            switch (name) {
-                case "--list" -> list = true;
-                case "--check" -> check = true;
-                case "--quick" -> {
-                    rounds = 1;
-                    seconds = 0.3;
-                    warmupSeconds = 0;
-                    mibMax = 16;
-                }
-                default -> {
-                    if (!rest.hasNext()) {
-                        throw new IllegalArgumentException(
-                                "unknown option or missing value: " + name);
-                    }
-                    set(name, rest.next());
-                }
-            }
-        }
+        OptionParser.parse(
+                arguments,
+                Map.of(
+                        "--list", () -> list = true,
+                        "--check", () -> check = true,
+                        "--quick", this::shrink),
+                this::set);
         systems =
                 Stream.concat(systems.stream(), baselines.stream().map(Brokers.Kind::new)).toList();
         if (systems.isEmpty()) {
             throw new IllegalArgumentException("--only baseline requires --baseline DIR");
         }
+    }
+
+    private void shrink() {
+        rounds = 1;
+        seconds = 0.3;
+        warmupSeconds = 0;
+        mibMax = 16;
     }
 
     private void set(String name, String value) {

@@ -2,6 +2,7 @@ package io.walrus.bench.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.walrus.bench.machine.ProcessorTime;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
@@ -67,7 +68,7 @@ final class OrderClientProcess implements AutoCloseable {
     }
 
     ProcessorTime processorTime() throws IOException {
-        return ProcessorTime.of(List.of(process));
+        return ProcessorTime.of(List.of(process.toHandle()));
     }
 
     /** Lets the JVM exit normally, because a profiler writes its results then. */

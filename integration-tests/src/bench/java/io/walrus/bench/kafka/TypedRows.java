@@ -2,6 +2,7 @@ package io.walrus.bench.kafka;
 
 import io.walrus.bench.kafka.KafkaRow.Measure;
 import io.walrus.bench.kafka.KafkaRow.Workload;
+import io.walrus.bench.machine.ProcessorTime;
 import io.walrus.bench.machine.WarmMemory;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -3,14 +3,15 @@ package io.walrus.bench.sick;
 import static java.util.stream.Collectors.joining;
 
 import io.walrus.bench.Build;
+import io.walrus.bench.OptionParser;
 import io.walrus.testing.ManualPage;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -55,16 +56,7 @@ final class SickOptions {
     Path results = Path.of("target", "bench-results", "sick");
 
     SickOptions(List<String> arguments) {
-        for (Iterator<String> rest = arguments.iterator(); rest.hasNext(); ) {
-            String name = rest.next();
-            if (name.equals("--check")) {
-                check = true;
-            } else if (rest.hasNext()) {
-                set(name, rest.next());
-            } else {
-                throw new IllegalArgumentException("unknown option or missing value: " + name);
-            }
-        }
+        OptionParser.parse(arguments, Map.of("--check", () -> check = true), this::set);
     }
 
     private void set(String name, String value) {

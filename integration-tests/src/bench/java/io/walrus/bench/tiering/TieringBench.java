@@ -5,13 +5,14 @@ import static io.walrus.bench.Comparisons.number;
 import io.walrus.bench.BenchCluster;
 import io.walrus.bench.Comparison;
 import io.walrus.bench.Comparisons;
+import io.walrus.bench.OptionParser;
 import io.walrus.metadata.FeatureLevel;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The {@code tiering} suite and its options, which do not change after parsing. The exit code is 1
@@ -55,23 +56,15 @@ public final class TieringBench {
     private Path dir = Path.of("target", "bench-data");
     private Path results = Path.of("target", "bench-results");
 
-    private TieringBench(Iterator<String> arguments) {
-        while (arguments.hasNext()) {
-            String name = arguments.next();
-            switch (name) {
-                case "--list" -> listsRows = true;
-                case "--kafka" -> usesKafka = true;
-                case "--check" -> check = true;
-                case "--quick" -> shrink();
-                default -> {
-                    if (!arguments.hasNext()) {
-                        throw new IllegalArgumentException(
-                                "unknown option or missing value: " + name);
-                    }
-                    set(name, arguments.next());
-                }
-            }
-        }
+    private TieringBench(List<String> arguments) {
+        OptionParser.parse(
+                arguments,
+                Map.of(
+                        "--list", () -> listsRows = true,
+                        "--kafka", () -> usesKafka = true,
+                        "--check", () -> check = true,
+                        "--quick", this::shrink),
+                this::set);
         if (!ROWS.containsAll(rows)) {
             throw new IllegalArgumentException(
                     "--rows must name some of " + ROWS + ", got " + rows);
@@ -82,7 +75,7 @@ public final class TieringBench {
     public static int run(String[] args, PrintStream out, PrintStream progress) throws IOException {
         TieringBench bench;
         try {
-            bench = new TieringBench(List.of(args).listIterator(1));
+            bench = new TieringBench(List.of(args).subList(1, args.length));
         } catch (IllegalArgumentException bad) {
             progress.println(bad.getMessage() + "\n" + USAGE);
             return 2;

@@ -1,11 +1,12 @@
 package io.walrus.bench.topics;
 
 import io.walrus.bench.Build;
+import io.walrus.bench.OptionParser;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** The command line of the {@code topics} suite. The fields do not change after parsing. */
@@ -47,35 +48,30 @@ final class TopicsOptions {
 
     /** Parses the arguments that follow the name of the suite. */
     TopicsOptions(List<String> arguments) {
-        Iterator<String> rest = arguments.iterator();
-        while (rest.hasNext()) {
-            String name = rest.next();
-            switch (name) {
-                case "--no-references" -> hasReferences = false;
-                case "--no-warm-up" -> warmsUp = false;
-                case "--check" -> check = true;
-                case "--failover-only" -> {
-                    isFailoverOnly = true;
-                    usesClassArchive = false;
-                }
-                case "--quick" -> {
-                    topics = List.of(20);
-                    rounds = 1;
-                    settle = Duration.ZERO;
-                    idle = Duration.ofSeconds(1);
-                    hasReferences = false;
-                    warmsUp = false;
-                    usesClassArchive = false;
-                }
-                default -> {
-                    if (!rest.hasNext()) {
-                        throw new IllegalArgumentException(
-                                "unknown option or missing value: " + name);
-                    }
-                    set(name, rest.next());
-                }
-            }
-        }
+        OptionParser.parse(
+                arguments,
+                Map.of(
+                        "--no-references", () -> hasReferences = false,
+                        "--no-warm-up", () -> warmsUp = false,
+                        "--check", () -> check = true,
+                        "--failover-only", this::measureOnlyFailover,
+                        "--quick", this::shrink),
+                this::set);
+    }
+
+    private void measureOnlyFailover() {
+        isFailoverOnly = true;
+        usesClassArchive = false;
+    }
+
+    private void shrink() {
+        topics = List.of(20);
+        rounds = 1;
+        settle = Duration.ZERO;
+        idle = Duration.ofSeconds(1);
+        hasReferences = false;
+        warmsUp = false;
+        usesClassArchive = false;
     }
 
     private void set(String name, String value) {

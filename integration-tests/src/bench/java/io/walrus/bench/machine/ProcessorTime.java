@@ -1,4 +1,4 @@
-package io.walrus.bench.kafka;
+package io.walrus.bench.machine;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,14 +11,14 @@ import java.util.stream.Stream;
  *
  * @param compilerNanos the part that the JIT compilers have used, which is small once they are warm
  */
-record ProcessorTime(long nanos, long compilerNanos) {
+public record ProcessorTime(long nanos, long compilerNanos) {
     private static final long TICK_NANOS = 10_000_000;
 
     /** Returns what these processes have used so far. */
-    static ProcessorTime of(List<Process> processes) throws IOException {
+    public static ProcessorTime of(List<ProcessHandle> processes) throws IOException {
         long nanos = 0;
         long compilerNanos = 0;
-        for (Process process : processes) {
+        for (ProcessHandle process : processes) {
             nanos +=
                     process.info()
                             .totalCpuDuration()
@@ -32,22 +32,22 @@ record ProcessorTime(long nanos, long compilerNanos) {
     }
 
     /** A JVM with many processors ends idle compiler threads, whose time is then not listed. */
-    ProcessorTime since(ProcessorTime before) {
+    public ProcessorTime since(ProcessorTime before) {
         return new ProcessorTime(
                 nanos - before.nanos, Math.max(0, compilerNanos - before.compilerNanos));
     }
 
-    ProcessorTime plus(ProcessorTime other) {
+    public ProcessorTime plus(ProcessorTime other) {
         return new ProcessorTime(nanos + other.nanos, compilerNanos + other.compilerNanos);
     }
 
     /** A JVM that has run for hours no longer compiles, but Kafka's still does after minutes. */
-    long nanosWithoutCompiler() {
+    public long nanosWithoutCompiler() {
         return nanos - compilerNanos;
     }
 
     /** Returns the end of a progress line, which shows how warm the JVMs are. */
-    String compilerNote() {
+    public String compilerNote() {
         long percent = 100 * compilerNanos / Math.max(1, nanosWithoutCompiler());
         return ", and " + percent + "% more for the JIT compiler";
     }
