@@ -24,6 +24,9 @@ public final class StreamFile implements Closeable {
     /** A sync writes such a piece whole, however little of it has changed. */
     static final int SMALL_FILL_BYTES = 16 << 10;
 
+    /** Beside this many bytes, it hardly matters if a sync writes one large piece whole. */
+    private static final int RARELY_SYNCED_BYTES = 4 * LARGE_FILL_BYTES;
+
     /** In a file that commits sync, a fill is at most this fraction of a commit. */
     private static final int STEPS_PER_COMMIT = 8;
 
@@ -200,7 +203,8 @@ public final class StreamFile implements Closeable {
                         && hasLargeBuffer()
                         && !bytes.holdsSpace();
         if (starts) {
-            aheadStepBytes = isBulk ? LARGE_FILL_BYTES : SMALL_FILL_BYTES;
+            boolean isRarelySynced = unsyncedBytes() >= RARELY_SYNCED_BYTES;
+            aheadStepBytes = isBulk || isRarelySynced ? LARGE_FILL_BYTES : SMALL_FILL_BYTES;
             aheadBytes = (int) Math.min(sizeBytes, usedBytes + 2L * AHEAD_BYTES);
         }
         return starts;
