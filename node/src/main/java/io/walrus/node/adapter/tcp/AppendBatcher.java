@@ -3,6 +3,7 @@ package io.walrus.node.adapter.tcp;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.KeyedEntry;
 import io.walrus.internal.WholeBatch;
+import io.walrus.node.adapter.tcp.AppendDecoder.Destination;
 import io.walrus.node.adapter.verb.ClientRequests;
 import io.walrus.node.operation.plane.DataPlane;
 import io.walrus.node.routing.AppendListener;
@@ -10,29 +11,23 @@ import io.walrus.node.routing.AppendResult;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.storage.format.BatchPayloads;
 import io.walrus.node.storage.format.Payloads;
-import io.walrus.node.storage.format.ProducerEpoch;
 import io.walrus.node.storage.format.ProducerSequence;
-import io.walrus.node.storage.producer.AppendCondition;
 import io.walrus.node.storage.producer.AppendRequest;
-import io.walrus.node.storage.producer.InTransaction;
 import io.walrus.node.task.Stages;
 import io.walrus.protocol.BatchCommand;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Partitioner;
-import io.walrus.protocol.PinnedCommand;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Request;
 import io.walrus.protocol.TopicName;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.TransactionCommand;
-import io.walrus.protocol.TransactionalProducer;
 import io.walrus.protocol.Verb;
 import io.walrus.protocol.internal.Fields;
 import io.walrus.protocol.internal.KnownFields;
-import io.walrus.protocol.internal.PartitionFence;
 import io.walrus.protocol.internal.SeparateOutcome;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -56,43 +51,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class AppendBatcher {
 
-    /** An append is never larger than this, so that it always fits one write of the log. */
-    private static final int ENTRIES_MAX = 1_000;
-
-    /**
-     * Where entries are to be stored.
-     *
-     * @param segment the only segment that may store them; 0: whichever is open
-     * @param producer the id of the producer that numbers them; -1: they have no numbers
-     * @param topicId the only incarnation of the topic that may store them; 0: any
-     * @param isRecords the entries are encoded records
-     * @param partitions see {@link AppendRequest#partitions}
-     */
-    private record Destination(
-            String topic,
-            int segment,
-            long producer,
-            long topicId,
-            boolean isRecords,
-            int partitions) {
-        Destination(String topic, int segment, long producer, long topicId, boolean isRecords) {
-            this(topic, segment, producer, topicId, isRecords, 0);
-        }
-
-        static Destination of(String topic, int segment) {
-            return new Destination(topic, segment, ProducerSequence.NONE.producer(), 0, false);
-        }
-
-        Destination in(String storedName) {
-            return new Destination(storedName, segment, producer, topicId, isRecords, partitions);
-        }
-    }
-
     private final DataPlane plane;
     private final boolean isPeer;
     private final RequestDispatcher.Settle settle;
     private final Consumer<Runnable> onLoop;
-    private final boolean ownsBuffers;
+    private final AppendDecoder decoder;
     private final Map<Destination, Batch> open = new LinkedHashMap<>();
 
     /** The open batch of records for each partition. Either this or {@link #open} is empty. */
@@ -103,10 +66,6 @@ final class AppendBatcher {
     /** The open batch that got the last entry, which is usually the right one for the next. */
     private @Nullable Batch last;
 
-    /**
-     * @param ownsBuffers whether the payloads are slices of a socket read. They are then stored
-     *     from there, and the parsed bytes in front of each are overwritten
-     */
     AppendBatcher(
             DataPlane plane,
             boolean isPeer,
@@ -115,7 +74,7 @@ final class AppendBatcher {
             Consumer<Runnable> onLoop) {
         this.plane = plane;
         this.isPeer = isPeer;
-        this.ownsBuffers = ownsBuffers;
+        this.decoder = new AppendDecoder(isPeer, ownsBuffers);
         this.settle = settle;
         this.onLoop = onLoop;
     }
@@ -150,9 +109,11 @@ final class AppendBatcher {
         } else if (request instanceof RecordCommand.Append records) {
             addRecords(records, sent, index);
         } else if (request instanceof RecordCommand.Conditional append) {
-            sendConditional(append, topicIdOf(sent), index);
+            sendAll();
+            sendWhole(append.topic(), append.verb(), decoder.conditional(append, sent), index);
         } else if (request instanceof TransactionCommand.AppendRecords records) {
-            sendInTransaction(records, sent, index);
+            sendAll();
+            sendWhole(records.topic(), Verb.TXAPPEND, decoder.inTransaction(records, sent), index);
         } else if (isPeer && request instanceof BatchCommand.Append append) {
             addForwarded(sent, append, index);
         } else {
@@ -166,17 +127,6 @@ final class AppendBatcher {
     private static boolean isPut(Request append) {
         return append instanceof Command.Put
                 || ((Command) append).unpinned() instanceof Command.Put;
-    }
-
-    private static long topicIdOf(Command append) {
-        return append instanceof PinnedCommand pinned ? pinned.topicId() : 0;
-    }
-
-    /** A client that names no partition takes the topic to have only one. */
-    private int partitionsOf(Command append) {
-        return isPeer || TopicName.hasPartition(((Command.OnTopic) append).topic())
-                ? PartitionFence.of(Fields.of(append))
-                : 1;
     }
 
     /** The node that received the batch from its client has validated it. */
@@ -195,32 +145,7 @@ final class AppendBatcher {
     void sendBatch(Command command, WholeBatch.Form form, List<ByteBuffer> payloads, int index) {
         sendAll();
         var append = (BatchCommand.Append) command.unpinned();
-        BatchCommand.Transactional transaction = append.transaction().orElse(null);
-        ProducerSequence first = ProducerSequence.NONE;
-        if (transaction != null) {
-            first = firstIn(transaction.producer(), (int) append.sequence(), originOf(command));
-        } else if (append.producer() != 0) {
-            first = new ProducerSequence(append.producer(), append.sequence(), originOf(command));
-        }
-        boolean isRecords = form != WholeBatch.Form.ENTRIES;
-        var to =
-                new Destination(
-                        append.topic(),
-                        append.segment(),
-                        first.producer(),
-                        topicIdOf(command),
-                        isRecords,
-                        isRecords ? partitionsOf(command) : 0);
-        AppendRequest request = request(to, first.sequence(), payloads, true).from(first.origin());
-        sendWhole(
-                to.topic(),
-                Verb.APPENDZ,
-                transaction == null
-                        ? request
-                        : request.in(
-                                new InTransaction.Sent(
-                                        transaction.producer(), transaction.joins())),
-                index);
+        sendWhole(append.topic(), Verb.APPENDZ, decoder.batch(command, form, payloads), index);
     }
 
     /** Single entries whose numbers follow each other travel together. */
@@ -230,7 +155,7 @@ final class AppendBatcher {
                         numbered.topic(),
                         numbered.segment(),
                         numbered.producer(),
-                        topicIdOf(sent),
+                        AppendDecoder.topicIdOf(sent),
                         false);
         if (isSeparate(sent, to)) {
             sendSeparate(sent, to, numbered.sequence(), index);
@@ -263,29 +188,10 @@ final class AppendBatcher {
     }
 
     private void add(Batch batch, Buffer payload, int index) {
-        batch.add(stored(payload, batch.sequence >= 0, true), index);
-        if (batch.payloads.size() == ENTRIES_MAX) {
+        batch.add(decoder.stored(payload, batch.sequence >= 0, true), index);
+        if (batch.payloads.size() == SeparateOutcome.ENTRIES_MAX) {
             send(batch);
         }
-    }
-
-    /**
-     * A space or a length precedes every payload, which is enough for the header of an entry
-     * without a number. The longer header fits only where the words of the request precede the
-     * payload.
-     */
-    private ByteBuffer stored(Buffer payload, boolean isNumbered, boolean isFirst) {
-        return !ownsBuffers || (isNumbered && !isFirst)
-                ? Payloads.copyOf(payload)
-                : Payloads.inPlace(payload, isNumbered ? Payloads.ROOM_BYTES : 1);
-    }
-
-    private List<ByteBuffer> stored(List<Buffer> payloads, boolean isNumbered) {
-        var all = new ArrayList<ByteBuffer>(payloads.size());
-        for (Buffer payload : payloads) {
-            all.add(stored(payload, isNumbered, all.isEmpty()));
-        }
-        return all;
     }
 
     private void send(Batch batch) {
@@ -326,39 +232,33 @@ final class AppendBatcher {
         sendWhole(
                 to.topic(),
                 verb,
-                request(to, sequence, stored(payloads, sequence >= 0), true),
+                decoder.request(to, sequence, decoder.stored(payloads, sequence >= 0), true),
                 index);
-    }
-
-    /** An append names no group, so nodes use that field, which 0.2.0 ignores, for the origin. */
-    private ProducerSequence.Origin originOf(Command append) {
-        return isPeer && append instanceof PinnedCommand pinned
-                ? ProducerSequence.Origin.of(pinned.groupId())
-                : ProducerSequence.Origin.NATIVE;
     }
 
     /** A Kafka batch is never joined, because its origin applies to that batch only. */
     private void addRecords(RecordCommand.Append append, Command sent, int index) {
-        ProducerSequence first = firstOf(append.producer(), append.sequence(), originOf(sent));
+        ProducerSequence first =
+                AppendDecoder.firstOf(append.producer(), append.sequence(), decoder.originOf(sent));
         var to =
                 new Destination(
                         append.topic(),
                         append.segment(),
                         first.producer(),
-                        topicIdOf(sent),
+                        AppendDecoder.topicIdOf(sent),
                         true,
-                        partitionsOf(sent));
+                        decoder.partitionsOf(sent));
         if (isSeparate(sent, to)) {
             sendSeparate(sent, to, first.sequence(), index);
             return;
         }
         if (append.entries().size() > 1 || first.isKafka()) {
             sendAll();
-            List<ByteBuffer> records = stored(append.entries(), !first.isNone());
+            List<ByteBuffer> records = decoder.stored(append.entries(), !first.isNone());
             sendWhole(
                     to.topic(),
                     Verb.APPENDR,
-                    request(to, first.sequence(), records, true).from(first.origin()),
+                    decoder.request(to, first.sequence(), records, true).from(first.origin()),
                     index);
             return;
         }
@@ -394,7 +294,8 @@ final class AppendBatcher {
             settle.settle(index, new Reply.Err(ErrorCode.BAD_REQUEST, why));
             return;
         }
-        AppendRequest request = request(to, sequence, stored(append.entries(), true), false);
+        AppendRequest request =
+                decoder.request(to, sequence, decoder.stored(append.entries(), true), false);
         Consumer<Reply> answer = answerTo(index);
         send(
                 to.topic(),
@@ -402,61 +303,6 @@ final class AppendBatcher {
                 request,
                 new SeparateResults(request.count(), Fields.of(sent), answer),
                 answer);
-    }
-
-    private void sendConditional(RecordCommand.Conditional append, long topicId, int index) {
-        sendAll();
-        ProducerSequence first =
-                firstOf(append.producer(), append.sequence(), ProducerSequence.Origin.NATIVE);
-        var to = new Destination(append.topic(), append.segment(), first.producer(), topicId, true);
-        AppendRequest request =
-                request(to, first.sequence(), stored(append.entries(), !first.isNone()), true);
-        sendWhole(
-                to.topic(),
-                append.verb(),
-                append instanceof RecordCommand.AppendIfUnchanged onKey
-                        ? request.onlyIf(
-                                new AppendCondition(
-                                        onKey.expectedOffset(), true, onKey.partitions()))
-                        : request.onlyAt(append.expectedOffset()),
-                index);
-    }
-
-    private static ProducerSequence firstOf(
-            long producer, long sequence, ProducerSequence.Origin origin) {
-        return producer == 0
-                ? ProducerSequence.NONE
-                : new ProducerSequence(producer, sequence, origin);
-    }
-
-    /** All transactional producers number their records as Kafka's do. */
-    private ProducerSequence firstIn(
-            TransactionalProducer producer, int sequence, ProducerSequence.Origin origin) {
-        ProducerSequence first =
-                new ProducerEpoch(producer.producerId(), (short) producer.epoch()).at(sequence);
-        return isPeer ? first.from(origin) : first;
-    }
-
-    private void sendInTransaction(
-            TransactionCommand.AppendRecords append, Command sent, int index) {
-        sendAll();
-        TransactionalProducer producer = append.producer();
-
-        var request =
-                new AppendRequest(
-                        stored(append.entries(), false),
-                        true,
-                        isPeer,
-                        append.segment(),
-                        firstIn(producer, append.sequence(), originOf(sent)),
-                        topicIdOf(sent),
-                        true);
-        sendWhole(
-                append.topic(),
-                Verb.TXAPPEND,
-                request.in(new InTransaction.Sent(producer, append.joins()))
-                        .routedBy(partitionsOf(sent)),
-                index);
     }
 
     private void sendWhole(String topic, Verb verb, AppendRequest request, int index) {
@@ -515,22 +361,6 @@ final class AppendBatcher {
                                 payload.arrayOffset() + payload.position(),
                                 payload.remaining());
         return KeyedEntry.keyOf(TopicRecord.of(copy));
-    }
-
-    /** A client that names a segment for plain entries without numbers must ask the leader. */
-    private AppendRequest request(
-            Destination to, long sequence, List<ByteBuffer> payloads, boolean isAtomic) {
-        var first = new ProducerSequence(to.producer(), sequence);
-        boolean isForwarded = isPeer || (!to.isRecords() && first.isNone() && to.segment() > 0);
-        return new AppendRequest(
-                        payloads,
-                        isAtomic,
-                        isForwarded,
-                        to.segment(),
-                        first,
-                        to.topicId(),
-                        to.isRecords())
-                .routedBy(to.partitions());
     }
 
     private static Reply replyOf(AppendResult result, int ahead, boolean asksPlace) {
@@ -627,7 +457,7 @@ final class AppendBatcher {
         private void sendToPartition() {
             plane.append(
                     ClientRequests.storedName(to.topic()),
-                    request(to, sequence, payloads, false),
+                    decoder.request(to, sequence, payloads, false),
                     (count, result) -> {
                         // A result that comes on the event loop may overtake one that is posted to
                         // it.

@@ -7,6 +7,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.protocol.internal.Fields;
 import io.walrus.protocol.internal.KnownFields;
 import io.walrus.protocol.internal.SeparateOutcome;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -71,10 +72,11 @@ final class SeparateResults implements AppendListener {
     }
 
     private Reply reply() {
-        if (failure == null && first != null) {
-            return new Reply.Place(first.segment().number(), first.firstOffset());
+        AppendResult.Failed error = failure;
+        if (error == null) {
+            AppendResult.Stored place = Objects.requireNonNull(first);
+            return new Reply.Place(place.segment().number(), place.firstOffset());
         }
-        AppendResult.Failed error = failure == null ? MIXED : failure;
         if (failed < count) {
             long offset = first == null ? 0 : first.firstOffset();
             fields.answer(KnownFields.SEPARATE, new SeparateOutcome(stored, offset, failed));

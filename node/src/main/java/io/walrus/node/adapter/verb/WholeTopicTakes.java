@@ -100,7 +100,7 @@ public final class WholeTopicTakes {
     private int partsOf(GroupCommand.Take take, Fields fields, List<TopicMetadata> partitions) {
         long allowed =
                 Math.min(
-                        fields.get(KnownFields.PARTS).orElse(1L),
+                        fields.numberOr(KnownFields.PARTS, 1),
                         Math.min(TakenPart.COUNT_MAX, take.maxEntries()));
         if (allowed <= 1) {
             return 1;

@@ -31,8 +31,6 @@ import io.walrus.node.task.Reservation;
 import io.walrus.node.task.Stages;
 import io.walrus.wal.WalOptions;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Usually one replica compresses a segment, and the others copy its blocks ({@link PackingPlan},
  * {@link PackedReplacement}). A segment that waits for another node does not hold up the others.
  *
- * <p>Any thread may call; nothing blocks. The lock guards the queues and the counters.
+ * <p>Any thread may call; nothing blocks. The lock guards the counters.
  */
 public final class SegmentPacker extends JobRunner {
 
@@ -72,9 +70,6 @@ public final class SegmentPacker extends JobRunner {
 
     /** About twice what a job needs for its blocks and its output. */
     private static final long MEMORY_BYTES_PER_JOB = 2 << 20;
-
-    /** How soon a node asks again whether another has finished a segment. */
-    private static final long ASK_MILLIS = 200;
 
     /**
      * A replica that copies the blocks needs a fraction of the CPU time. Counting only half of what
@@ -100,11 +95,7 @@ public final class SegmentPacker extends JobRunner {
     private final Pace pace;
     private final ChangedSegments changed = new ChangedSegments();
 
-    /** The first ones are being packed. */
-    private final Set<StoredSegment> pending = new LinkedHashSet<>();
-
-    /** The segments that wait for another node, each with the time to ask again, in that order. */
-    private final Map<StoredSegment, Long> waiting = new LinkedHashMap<>();
+    private final PackingQueue queue = new PackingQueue();
 
     /** The segments for which this node has asked the other replicas. */
     private final Map<StoredSegment, PackedReplacement> replacements = new ConcurrentHashMap<>();
@@ -163,7 +154,7 @@ public final class SegmentPacker extends JobRunner {
 
     public synchronized PackReport report() {
         return new PackReport(
-                pending.size() + waiting.size(),
+                queue.size(),
                 packedSegments,
                 logicalBytes,
                 storedBytes,
@@ -231,7 +222,7 @@ public final class SegmentPacker extends JobRunner {
             if (isSealedHere(known)) {
                 StoredSegment segment = StoredSegment.of(topic, known.number());
                 if (workFor(view, segment, known.count().getAsLong()) != Work.NONE) {
-                    enqueue(segment);
+                    queue.add(segment);
                     wake(ALL);
                 }
             }
@@ -271,14 +262,14 @@ public final class SegmentPacker extends JobRunner {
 
     @Override
     protected CompletionStage<Long> takeTurn(String all) {
-        long nextAskMillis = resumeWaiting();
-        StoredSegment segment = firstDue().orElse(null);
+        long nextAskMillis = queue.resumeWaiting(nowMillis()).orElse(NEVER);
+        StoredSegment segment = queue.firstDue(1).stream().findFirst().orElse(null);
         if (segment == null) {
             return postpone(until(nextAskMillis));
         }
         Optional<Task> task = taskFor(segment);
         if (task.isEmpty()) {
-            dequeue(segment);
+            queue.remove(segment);
             forgetAttempts(segment);
             return after(0);
         }
@@ -297,7 +288,7 @@ public final class SegmentPacker extends JobRunner {
                         memory.limitBytes() / MEMORY_BYTES_PER_JOB);
         var tasks = new ArrayList<Task>();
         long roomBytes = 0;
-        for (StoredSegment segment : dueAfterFirst(jobs)) {
+        for (StoredSegment segment : queue.firstDue(jobs).stream().skip(1).toList()) {
             Task task = taskFor(segment).orElse(null);
             if (task != null) {
                 roomBytes += roomFor(task);
@@ -529,7 +520,7 @@ public final class SegmentPacker extends JobRunner {
     /** A segment that has failed goes to the end, and fails the turn. */
     private long afterAttempt(
             StoredSegment segment, boolean isWaiting, @Nullable Throwable failure) {
-        dequeue(segment);
+        queue.remove(segment);
 
         // A deletion or damage also ends an attempt, and is handled elsewhere.
         if (taskFor(segment).isEmpty()) {
@@ -537,9 +528,9 @@ public final class SegmentPacker extends JobRunner {
             return 0;
         }
         if (isWaiting) {
-            askLater(segment);
+            queue.askLater(segment, nowMillis());
         } else {
-            enqueue(segment);
+            queue.add(segment);
         }
         if (failure == null) {
             failed.remove(segment);
@@ -558,42 +549,5 @@ public final class SegmentPacker extends JobRunner {
         if (replacement != null) {
             replacement.close();
         }
-    }
-
-    private synchronized void enqueue(StoredSegment segment) {
-        if (!waiting.containsKey(segment)) {
-            pending.add(segment);
-        }
-    }
-
-    private synchronized void askLater(StoredSegment segment) {
-        pending.remove(segment);
-        waiting.put(segment, nowMillis() + ASK_MILLIS);
-    }
-
-    /** Queues the waiting segments that are due, and returns the time of the next. */
-    private synchronized long resumeWaiting() {
-        long now = nowMillis();
-        for (var each = waiting.entrySet().iterator(); each.hasNext(); ) {
-            Map.Entry<StoredSegment, Long> first = each.next();
-            if (first.getValue() > now) {
-                return first.getValue();
-            }
-            pending.add(first.getKey());
-            each.remove();
-        }
-        return NEVER;
-    }
-
-    private synchronized void dequeue(StoredSegment segment) {
-        pending.remove(segment);
-    }
-
-    private synchronized Optional<StoredSegment> firstDue() {
-        return pending.isEmpty() ? Optional.empty() : Optional.of(pending.iterator().next());
-    }
-
-    private synchronized List<StoredSegment> dueAfterFirst(long total) {
-        return pending.stream().limit(total).skip(1).toList();
     }
 }
