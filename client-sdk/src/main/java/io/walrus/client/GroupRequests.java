@@ -92,7 +92,7 @@ final class GroupRequests {
 
     /** Like {@link #take}, but asks several partitions at once if they have had few entries. */
     Future<List<TakenEntry>> takeFromSeveral(GroupCommand.Take take) {
-        int parts = counts.acceptsFields() ? spread.partsOf(take) : 1;
+        int parts = counts.isChecked() ? spread.partsOf(take) : 1;
         return take(take, parts)
                 .andThen(
                         taken -> {

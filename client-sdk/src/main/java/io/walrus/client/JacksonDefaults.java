@@ -164,6 +164,7 @@ final class JacksonDefaults {
             Object writing,
             Object reading,
             Object serializers,
+            Object provider,
             Object context,
             int generatorFeatures,
             int parserFeatures) {
@@ -173,6 +174,7 @@ final class JacksonDefaults {
                     mapper.getSerializationConfig(),
                     mapper.getDeserializationConfig(),
                     mapper.getSerializerFactory(),
+                    mapper.getSerializerProvider(),
                     mapper.getDeserializationContext(),
                     mapper.getFactory().getGeneratorFeatures(),
                     mapper.getFactory().getParserFeatures());
@@ -183,6 +185,7 @@ final class JacksonDefaults {
             return writing.equals(mapper.getSerializationConfig())
                     && reading.equals(mapper.getDeserializationConfig())
                     && serializers.equals(mapper.getSerializerFactory())
+                    && provider.equals(mapper.getSerializerProvider())
                     && context.equals(mapper.getDeserializationContext())
                     && generatorFeatures == mapper.getFactory().getGeneratorFeatures()
                     && parserFeatures == mapper.getFactory().getParserFeatures();

@@ -45,6 +45,9 @@ final class JacksonJson<T> implements Codec<T> {
     private static final byte[] NULL = {'n', 'u', 'l', 'l'};
 
     /** Each mapper resolves this itself, because its modules can change what a type means. */
+    /** A writer, which is valid for as long as the mapper has these settings. */
+    private record Writing(JacksonDefaults.Settings settings, ObjectWriter writer) {}
+
     private final Type type;
 
     private final @Nullable ObjectMapper given;
@@ -52,6 +55,8 @@ final class JacksonJson<T> implements Codec<T> {
 
     /** Replaced when the application has configured its mapper again. */
     private volatile @Nullable Mappers latest;
+
+    private volatile @Nullable Writing writing;
 
     /** A reading that no thread is using. Its reader is expensive to build. */
     private final AtomicReference<@Nullable Reading> spare = new AtomicReference<>();
@@ -115,7 +120,7 @@ final class JacksonJson<T> implements Codec<T> {
 
     private Buffer writeWatched(Mappers mappers, T value, OpenPairs pairs) {
         try {
-            return JacksonWatcher.write(writer(mappers, mappers.plain()), value, pairs);
+            return JacksonWatcher.write(plainWriter(mappers), value, pairs);
         } catch (IOException | RuntimeException unwatchable) {
             // A serializer may insist on the generator of its own format.
             return Buffer.buffer(write(mappers, mappers.plain(), value));
@@ -140,6 +145,15 @@ final class JacksonJson<T> implements Codec<T> {
             latest = current;
         }
         return current;
+    }
+
+    private ObjectWriter plainWriter(Mappers mappers) {
+        Writing known = writing;
+        if (known == null || !known.settings().equals(mappers.settings())) {
+            known = new Writing(mappers.settings(), writer(mappers, mappers.plain()));
+            writing = known;
+        }
+        return known.writer();
     }
 
     private ObjectWriter writer(Mappers mappers, ObjectMapper mapper) {

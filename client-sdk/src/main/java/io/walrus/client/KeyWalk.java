@@ -57,9 +57,9 @@ final class KeyWalk {
         return load.mergesByTime ? 0 : stay.start();
     }
 
-    private Future<Void> read(Stay stay, long from) {
+    private Future<Stop> read(Stay stay, long from) {
         if (stay.equals(load.current)) {
-            return reads.read(rangeOf(stay, from)).compose(part -> add(stay, part, false));
+            return reads.read(rangeOf(stay, from)).map(part -> add(stay, part, false));
         }
         return layout.fenceOf(stay, load.requests)
                 .compose(
@@ -79,7 +79,7 @@ final class KeyWalk {
     }
 
     /** A loss can leave a partition shorter than its recorded end. */
-    private Future<Void> addFormer(Stay stay, TopicLayout.Fence fence, KeyRead.Part part) {
+    private Future<Stop> addFormer(Stay stay, TopicLayout.Fence fence, KeyRead.Part part) {
         if (!part.entries().isEmpty()) {
             isPlain = false;
             agedFences.add(fence.aged());
@@ -93,20 +93,20 @@ final class KeyWalk {
                         : load.requests
                                 .endOf(layout.nameOf(stay.partition()))
                                 .map(end -> part.nextOffset() < end);
-        return isHidden.compose(hidden -> add(stay, part, hidden));
+        return isHidden.map(hidden -> add(stay, part, hidden));
     }
 
     /**
      * A position in a former partition has an old number of partitions, so no append can build on
      * it.
      */
-    private Future<Void> add(Stay stay, KeyRead.Part part, boolean isHidden) {
+    private Stop add(Stay stay, KeyRead.Part part, boolean isHidden) {
         parts.add(part.entries());
         if (stop == Stop.END) {
             next = new KeyOffset(part.nextOffset(), stay.count(), lateRecords);
             stop = part.isFull() ? Stop.PAGE_FULL : isHidden ? Stop.FORMER_TRANSACTION : Stop.END;
         }
-        return Future.succeededFuture();
+        return stop;
     }
 
     private Future<Result> join() {

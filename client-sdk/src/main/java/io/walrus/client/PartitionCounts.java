@@ -74,14 +74,9 @@ final class PartitionCounts {
         this.isChecked = maySendFields ? null : Boolean.FALSE;
     }
 
-    /** Whether appends should carry the number by which they were routed. */
+    /** Whether requests may have fields, such as the number by which an append was routed. */
     boolean isChecked() {
         return Boolean.TRUE.equals(isChecked);
-    }
-
-    /** Whether requests may have fields, which came with the same feature level as the check. */
-    boolean acceptsFields() {
-        return isChecked();
     }
 
     /** Whether {@link #isChecked} still needs a lookup. */

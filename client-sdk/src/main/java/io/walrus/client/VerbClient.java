@@ -266,10 +266,6 @@ final class VerbClient implements WalrusClient {
                         : produce(put, calledNanos).mapEmpty());
     }
 
-    private <T> Future<T> watched(String topic, Future<T> append) {
-        return append.andThen(answer -> counts.forgetIfDeleted(topic, answer.cause()));
-    }
-
     @Override
     public Future<Optional<Buffer>> get(String topic) {
         return call(new Command.Get(topic), VerbClient::payload);
@@ -562,10 +558,9 @@ final class VerbClient implements WalrusClient {
                 known -> Future.succeededFuture(known == null ? 1 : known.count());
         Supplier<Future<KeyLoad.Result>> routed =
                 () ->
-                        watched(
-                                topic,
-                                router.send(topic, 0, false, counted)
-                                        .compose(count -> conditions.load(query, count)));
+                        router.send(topic, 0, false, counted)
+                                .compose(count -> conditions.load(query, count))
+                                .onFailure(failure -> counts.forgetIfDeleted(topic, failure));
         return routed.get()
                 .recover(
                         failure ->

@@ -1,8 +1,6 @@
 package io.walrus.protocol;
 
 import io.vertx.core.buffer.Buffer;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -31,13 +29,13 @@ public final class Partitioner {
 
     /** Returns the partition of a key, from 0 to {@code partitions - 1}. */
     public static int ofKey(Buffer key, int partitions) {
-        return ofKey(key.getBytes(), partitions);
+        Range.partitions(partitions);
+        return (murmur2(key) & Integer.MAX_VALUE) % partitions;
     }
 
     /** Returns the partition of a key, from 0 to {@code partitions - 1}. */
     public static int ofKey(byte[] key, int partitions) {
-        Range.partitions(partitions);
-        return (murmur2(key) & Integer.MAX_VALUE) % partitions;
+        return ofKey(Buffer.buffer(key), partitions);
     }
 
     /**
@@ -56,16 +54,17 @@ public final class Partitioner {
         return partition;
     }
 
-    private static int murmur2(byte[] key) {
-        ByteBuffer in = ByteBuffer.wrap(key).order(ByteOrder.LITTLE_ENDIAN);
-        int hash = SEED ^ key.length;
-        while (in.remaining() >= Integer.BYTES) {
-            int word = in.getInt() * MULTIPLIER;
+    private static int murmur2(Buffer key) {
+        int length = key.length();
+        int hash = SEED ^ length;
+        int at = 0;
+        for (; length - at >= Integer.BYTES; at += Integer.BYTES) {
+            int word = key.getIntLE(at) * MULTIPLIER;
             hash = (hash * MULTIPLIER) ^ ((word ^ (word >>> 24)) * MULTIPLIER);
         }
-        if (in.hasRemaining()) {
-            for (int shift = 0; in.hasRemaining(); shift += Byte.SIZE) {
-                hash ^= Byte.toUnsignedInt(in.get()) << shift;
+        if (at < length) {
+            for (int shift = 0; at < length; shift += Byte.SIZE) {
+                hash ^= key.getUnsignedByte(at++) << shift;
             }
             hash *= MULTIPLIER;
         }

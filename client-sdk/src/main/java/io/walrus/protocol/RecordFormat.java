@@ -7,6 +7,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The encoding of a {@link TopicRecord}, which is the same on the wire and on disk.
@@ -55,14 +56,8 @@ public final class RecordFormat {
     public static Buffer encode(TopicRecord record) {
         Buffer key = record.key();
         Buffer value = record.value();
-        int timeBytes = Integer.bitCount(flagsOf(record) & (TIMESTAMP | NOT_BEFORE)) * Long.BYTES;
-        Buffer out =
-                Buffer.buffer(
-                        1
-                                + timeBytes
-                                + (key == null ? 0 : VARINT_BYTES_MAX + key.length())
-                                + (value == null ? 0 : value.length()));
-        out.appendByte((byte) flagsOf(record));
+        int flags = flagsOf(record);
+        Buffer out = Buffer.buffer(expectedBytes(record, flags)).appendByte((byte) flags);
         if (record.timestampMillis() != TopicRecord.NO_TIME) {
             out.appendLong(record.timestampMillis());
         }
@@ -77,6 +72,23 @@ public final class RecordFormat {
             record.headers().forEach(header -> appendHeader(out, header));
         }
         return value == null ? out : out.appendBuffer(value);
+    }
+
+    /** It is enough unless a header's name has characters outside ASCII. */
+    private static int expectedBytes(TopicRecord record, int flags) {
+        int bytes = 1 + Integer.bitCount(flags & (TIMESTAMP | NOT_BEFORE)) * Long.BYTES;
+        bytes += (flags & KEY) == 0 ? 0 : VARINT_BYTES_MAX + lengthOf(record.key());
+        if ((flags & HEADERS) != 0) {
+            bytes += VARINT_BYTES_MAX;
+            for (Header header : record.headers()) {
+                bytes += 2 * VARINT_BYTES_MAX + header.name().length() + lengthOf(header.value());
+            }
+        }
+        return bytes + lengthOf(record.value());
+    }
+
+    private static int lengthOf(@Nullable Buffer bytes) {
+        return bytes == null ? 0 : bytes.length();
     }
 
     /**
