@@ -17,7 +17,7 @@ record Headline(Part part, String row, String title, String unit, double target,
         /** At the top whatever its result, because it is what most users run. */
         FIRST,
         BY_RESULT,
-        /** The line only explains another one. */
+        /** The line only explains another one, or its peer is not a competitor. */
         ABSENT
     }
 
@@ -61,6 +61,13 @@ record Headline(Part part, String row, String title, String unit, double target,
                             "cluster-cpu-uncompressed",
                             "Three nodes, CPU before compression",
                             "ms/GB"),
+                    new Headline(
+                                    Part.COMPRESSION,
+                                    "sealed-segment: CPU seconds per GB",
+                                    "Compressing a segment, CPU",
+                                    "s/GB",
+                                    3)
+                            .shown(InChart.ABSENT),
                     new Headline(
                             Part.SERVERS_DURABLE,
                             "pipelined-durable: entries/s",
@@ -153,9 +160,23 @@ record Headline(Part part, String row, String title, String unit, double target,
                             Part.ENGINE_APPEND,
                             "no-sync: rate",
                             "Embedded appends, no sync",
-                            "entries/s"),
+                            "entries/s",
+                            1),
                     new Headline(
-                            Part.ENGINE_READ, "read-back: rate", "Embedded scan", "entries/s"));
+                            Part.ENGINE_READ, "read-back: rate", "Embedded scan", "entries/s"),
+                    new Headline(
+                                    Part.ENGINE_SCAN,
+                                    "scan-cost: cpuNanosPerOperation",
+                                    "Embedded scan, CPU",
+                                    "ns/entry",
+                                    1.4)
+                            .shown(InChart.ABSENT),
+                    new Headline(
+                            Part.ENGINE_DURABLE,
+                            "small-appends: cpuNanosPerOperation",
+                            "Embedded durable appends, CPU",
+                            "ns/entry",
+                            1));
 
     Headline(Part part, String row, String title, String unit) {
         this(part, row, title, unit, Double.NaN);
@@ -173,12 +194,15 @@ record Headline(Part part, String row, String title, String unit, double target,
         return switch (part) {
             case TYPED -> Section.TYPED;
             case CLUSTER_CPU -> Section.CLUSTER;
+            case COMPRESSION -> Section.COMPRESSION;
             case SERVERS, SERVERS_DURABLE, START -> Section.SERVERS;
             case KAFKA_DURABLE, KAFKA -> Section.KAFKA;
             case DISK -> Section.DISK;
             case REPLICAS -> Section.REPLICAS;
             case FAILOVER -> Section.FAILOVER;
             case ENGINE_APPEND, ENGINE_READ -> Section.ENGINE;
+            case ENGINE_SCAN -> Section.SCAN;
+            case ENGINE_DURABLE -> Section.ARCHIVE;
         };
     }
 

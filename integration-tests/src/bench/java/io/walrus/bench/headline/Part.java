@@ -11,6 +11,7 @@ enum Part {
     TYPED("kafka --rows typed-*", "--rounds 5 --seconds 2 --warmup 60", 10),
     /** Three brokers need minutes to compile their code on two cores. */
     CLUSTER_CPU("kafka --rows cluster-cpu-*", "--rounds 3 --seconds 8 --warmup 170", 20),
+    COMPRESSION("compression", "--rounds 3 --warmups 6 --mib 192", 6),
     SERVERS(
             "servers --rows connections,consuming,end-to-end",
             "--rounds 5 --seconds 1 --warmup 10.5 --warm-gib 1",
@@ -54,7 +55,13 @@ enum Part {
     ENGINE_READ(
             "engine --rows read-back --engines walrus,chronicle --no-references",
             "--rounds 3 --seconds 1 --warmup 2 --fill-mib 512 --warm-gib 0",
-            2);
+            2),
+    ENGINE_SCAN(
+            "engine --rows scan-cost",
+            "--rounds 3 --seconds 1 --warmup 1.5 --fill-mib 400 --warm-gib 0",
+            2),
+    ENGINE_DURABLE(
+            "engine --rows small-appends", "--rounds 3 --seconds 1 --warmup 2 --warm-gib 1", 3);
 
     final List<Tool> tools;
     private final String rows;
@@ -104,6 +111,9 @@ enum Part {
 
     /** Clusters take too long to repeat for each build. */
     private List<Build> included(List<Build> baselines) {
-        return this == CLUSTER_CPU || this == REPLICAS || this == FAILOVER ? List.of() : baselines;
+        return switch (this) {
+            case CLUSTER_CPU, COMPRESSION, REPLICAS, FAILOVER -> List.of();
+            default -> baselines;
+        };
     }
 }

@@ -1,6 +1,7 @@
 package io.walrus.bench.headline;
 
 import io.walrus.bench.Build;
+import io.walrus.bench.Comparison.Side;
 import io.walrus.bench.Samples;
 import io.walrus.testing.ManualPage;
 import java.util.ArrayList;
@@ -10,6 +11,9 @@ import java.util.List;
 enum Section {
     TYPED(Column.WALRUS, Column.KAFKA),
     CLUSTER(Column.WALRUS, Column.KAFKA),
+    COMPRESSION(
+            new Column(Side.SUBJECT.name(), "Three replicas"),
+            new Column(Side.REFERENCE.name(), "zstd alone")),
     SERVERS(Column.WALRUS, new Column("redis", "Redis"), Column.NATS),
     KAFKA(Column.WALRUS, Column.KAFKA),
     DISK(
@@ -18,7 +22,9 @@ enum Section {
             new Column("kafka-no-sync", "Kafka, no sync")),
     REPLICAS(Column.WALRUS, Column.NATS),
     FAILOVER(new Column("walrus-2000", "2,000 topics"), new Column("walrus-1", "1 topic")),
-    ENGINE(Column.WALRUS, new Column("chronicle", "Chronicle"));
+    ENGINE(Column.WALRUS, new Column("chronicle", "Chronicle")),
+    SCAN(Column.WALRUS, new Column("copy", "Plain copy")),
+    ARCHIVE(Column.WALRUS, new Column("aeron", "Aeron Archive"));
 
     /** A system's names in the samples and on the page. */
     record Column(String system, String title) {
