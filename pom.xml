@@ -699,6 +699,7 @@
               <include>src/main/java/**/*.java</include>
               <include>src/test/java/**/*.java</include>
               <include>src/shared/java/**/*.java</include>
+              <include>src/bench/java/**/*.java</include>
               <!-- The example does not inherit from this POM, so it is formatted and linted with the node. -->
               <include>examples/src/*/java/**/*.java</include>
             </includes>

@@ -1,7 +1,6 @@
 package io.walrus.bench;
 
 import io.walrus.bench.machine.WarmMemory;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;

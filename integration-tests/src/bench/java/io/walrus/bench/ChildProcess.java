@@ -57,7 +57,8 @@ final class ChildProcess {
                 throw new ChildProcessException(lastLine(), true);
             }
             if (findings == null || (code != 0 && !killAfterFindings)) {
-                throw new ChildProcessException(late.get() ? "no end after " + secondsMax + " s" : reason(code));
+                throw new ChildProcessException(
+                        late.get() ? "no end after " + secondsMax + " s" : reason(code));
             }
             return findings;
         } catch (IOException e) {
@@ -74,7 +75,8 @@ final class ChildProcess {
     private Findings read(Process child, boolean killAfterFindings) throws IOException {
         Findings findings = null;
         try (BufferedReader lines =
-                new BufferedReader(new InputStreamReader(child.getInputStream(), StandardCharsets.UTF_8))) {
+                new BufferedReader(
+                        new InputStreamReader(child.getInputStream(), StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 if (Findings.isFindings(line)) {
                     findings = Findings.parse(line);
@@ -83,7 +85,8 @@ final class ChildProcess {
                         break;
                     }
                 } else {
-                    Files.writeString(log, line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+                    Files.writeString(
+                            log, line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
                 }
             }
         }
@@ -104,6 +107,9 @@ final class ChildProcess {
                 reason = line;
             }
         }
-        return (reason.isEmpty() ? "exit code " + code : reason) + " (see " + log.getFileName() + ")";
+        return (reason.isEmpty() ? "exit code " + code : reason)
+                + " (see "
+                + log.getFileName()
+                + ")";
     }
 }

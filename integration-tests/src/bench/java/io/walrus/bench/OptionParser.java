@@ -17,7 +17,9 @@ public final class OptionParser {
      * @param option receives the name and the value of every other one
      */
     public static void parse(
-            List<String> arguments, Map<String, Runnable> flags, BiConsumer<String, String> option) {
+            List<String> arguments,
+            Map<String, Runnable> flags,
+            BiConsumer<String, String> option) {
         for (Iterator<String> rest = arguments.iterator(); rest.hasNext(); ) {
             String name = rest.next();
             Runnable flag = flags.get(name);

@@ -10,9 +10,6 @@ import io.walrus.client.WalrusClientOptions;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.protocol.Verb;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +21,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code workers} suite measures how soon a waiting Java worker gets a job on three nodes, with

@@ -2,12 +2,14 @@ package io.walrus.bench.child;
 
 import io.walrus.bench.engine.Durability;
 import io.walrus.bench.engine.Engines;
-import io.walrus.bench.engine.TopicAppender;
 import io.walrus.bench.engine.Ledger;
 import io.walrus.bench.engine.LogEngine;
 import io.walrus.bench.engine.Payloads;
+import io.walrus.bench.engine.TopicAppender;
 
-/** A thread per topic appends one entry after the other, each waiting for what the durability asks. */
+/**
+ * A thread per topic appends one entry after the other, each waiting for what the durability asks.
+ */
 final class AppendRun {
     private final Task task;
     private final Payloads payloads;

@@ -6,9 +6,14 @@ import io.walrus.bench.engine.Ledger;
 import io.walrus.bench.engine.LogEngine;
 import io.walrus.bench.engine.TopicConsumer;
 
-/** Fills the topics, consumes them again and again with a thread each, then reopens and checks that every cursor stands where it should. */
+/**
+ * Fills the topics, consumes them again and again with a thread each, then reopens and checks that
+ * every cursor stands where it should.
+ */
 final class ConsumeRun {
-    /** Enough for seconds of work, and for the JVM to optimize a call that takes a hundred entries. */
+    /**
+     * Enough for seconds of work, and for the JVM to optimize a call that takes a hundred entries.
+     */
     private static final long ENTRIES_MAX = 60_000_000;
 
     private final Task task;
@@ -55,7 +60,11 @@ final class ConsumeRun {
                     consumer.take(
                             payload -> {
                                 if (!ledger.matches(topic, count[0], payload)) {
-                                    throw new IllegalStateException("topic " + topic + " gave another entry than " + count[0]);
+                                    throw new IllegalStateException(
+                                            "topic "
+                                                    + topic
+                                                    + " gave another entry than "
+                                                    + count[0]);
                                 }
                                 count[0]++;
                             });
@@ -77,12 +86,17 @@ final class ConsumeRun {
                         payload -> {
                             if (first[0] && !ledger.matches(topic, taken[topic], payload)) {
                                 throw new IllegalStateException(
-                                        "topic " + topic + " went on at another entry than " + taken[topic] + " after reopening");
+                                        "topic "
+                                                + topic
+                                                + " went on at another entry than "
+                                                + taken[topic]
+                                                + " after reopening");
                             }
                             first[0] = false;
                         });
         if (got == 0 && taken[topic] < ledger.count(topic)) {
-            throw new IllegalStateException("topic " + topic + " says it is empty at " + taken[topic]);
+            throw new IllegalStateException(
+                    "topic " + topic + " says it is empty at " + taken[topic]);
         }
     }
 }

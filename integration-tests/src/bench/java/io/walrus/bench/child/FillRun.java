@@ -2,10 +2,13 @@ package io.walrus.bench.child;
 
 import io.walrus.bench.engine.Durability;
 import io.walrus.bench.engine.Engines;
-import io.walrus.bench.engine.TopicAppender;
 import io.walrus.bench.engine.LogEngine;
+import io.walrus.bench.engine.TopicAppender;
 
-/** Fills an engine; then either closes it, or says so and goes on appending until the parent kills it. */
+/**
+ * Fills an engine; then either closes it, or says so and goes on appending until the parent kills
+ * it.
+ */
 final class FillRun {
     private final Task task;
 

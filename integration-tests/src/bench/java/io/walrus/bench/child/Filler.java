@@ -1,9 +1,9 @@
 package io.walrus.bench.child;
 
-import io.walrus.bench.engine.TopicAppender;
 import io.walrus.bench.engine.Ledger;
 import io.walrus.bench.engine.LogEngine;
 import io.walrus.bench.engine.Payloads;
+import io.walrus.bench.engine.TopicAppender;
 import java.util.concurrent.Semaphore;
 
 /** Writes a known amount into the topics of an engine, in turn, as fast as one thread can. */

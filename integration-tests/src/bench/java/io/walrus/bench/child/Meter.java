@@ -11,9 +11,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Runs working threads and looks at their counters from outside: no barrier, no pause between warm-up and measurement.
+ * Runs working threads and looks at their counters from outside: no barrier, no pause between
+ * warm-up and measurement.
  *
- * <p>Each worker publishes its total with {@link #count}; the main thread takes two looks and reports the difference.
+ * <p>Each worker publishes its total with {@link #count}; the main thread takes two looks and
+ * reports the difference.
  */
 final class Meter {
     /** One counter per cache line pair, so that workers do not disturb one another. */
@@ -82,7 +84,10 @@ final class Meter {
         stopped = true;
     }
 
-    /** Waits for the warm-up, measures, stops the workers and joins them; throws what a worker threw. */
+    /**
+     * Waits for the warm-up, measures, stops the workers and joins them; throws what a worker
+     * threw.
+     */
     Window measure(Task task) throws InterruptedException {
         return measure(task, task.bytesMax() / Payloads.BYTES_MEAN);
     }
@@ -99,7 +104,9 @@ final class Meter {
         Window window = after.since(before);
         if (window.nanos() < WINDOW_NANOS_MIN) {
             throw new IllegalStateException(
-                    "measured for " + window.nanos() / 1_000_000 + " ms only; expected more: give it more to write or to read");
+                    "measured for "
+                            + window.nanos() / 1_000_000
+                            + " ms only; expected more: give it more to write or to read");
         }
         return window;
     }
@@ -129,8 +136,8 @@ final class Meter {
     }
 
     /**
-     * A quarter of all may go into the warm-up, spread over all of its time: whoever was fast would else be measured
-     * before the compiler is done, which gets no processor while all workers run.
+     * A quarter of all may go into the warm-up, spread over all of its time: whoever was fast would
+     * else be measured before the compiler is done, which gets no processor while all workers run.
      */
     private void warmUp(double seconds, long operationsMax) {
         long started = System.nanoTime();
@@ -166,7 +173,8 @@ final class Meter {
         for (long bytes : threads.getThreadAllocatedBytes(threads.getAllThreadIds())) {
             allocated += Math.max(0, bytes);
         }
-        OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+        OperatingSystemMXBean system =
+                (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
         return new Look(operations(), System.nanoTime(), allocated, system.getProcessCpuTime());
     }
 }

@@ -8,7 +8,10 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 
-/** Opens what an earlier child left, and tells how long that took and how much heap it holds; then checks every count. */
+/**
+ * Opens what an earlier child left, and tells how long that took and how much heap it holds; then
+ * checks every count.
+ */
 final class OpenRun {
     private final Task task;
 
@@ -23,7 +26,11 @@ final class OpenRun {
             findings.put("openMillis", (System.nanoTime() - start) / 1e6);
             if (engine.topicCount() != task.topics()) {
                 throw new IllegalStateException(
-                        task.engine() + " knows " + engine.topicCount() + " topics of " + task.topics());
+                        task.engine()
+                                + " knows "
+                                + engine.topicCount()
+                                + " topics of "
+                                + task.topics());
             }
             checkCounts(engine, findings);
             System.gc();
@@ -42,7 +49,13 @@ final class OpenRun {
             long count = engine.entryCount(topic);
             if (count < Filler.entriesPerTopic(task)) {
                 throw new IllegalStateException(
-                        "topic " + topic + " has " + count + " of " + Filler.entriesPerTopic(task) + " entries");
+                        "topic "
+                                + topic
+                                + " has "
+                                + count
+                                + " of "
+                                + Filler.entriesPerTopic(task)
+                                + " entries");
             }
             entries += count;
         }

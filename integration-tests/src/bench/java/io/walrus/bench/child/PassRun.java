@@ -32,7 +32,8 @@ final class PassRun {
             double seconds = (System.nanoTime() - start) / 1e9;
             long expected = task.topics() * Filler.entriesPerTopic(task);
             if (entries != expected) {
-                throw new IllegalStateException("a pass saw " + entries + " entries of " + expected);
+                throw new IllegalStateException(
+                        "a pass saw " + entries + " entries of " + expected);
             }
             return new Findings().put("rate", entries / seconds);
         } finally {

@@ -1,18 +1,18 @@
 package io.walrus.bench.child;
 
 import io.walrus.bench.engine.Engines;
-import io.walrus.bench.engine.TopicAppender;
 import io.walrus.bench.engine.Ledger;
 import io.walrus.bench.engine.LogEngine;
 import io.walrus.bench.engine.Payloads;
+import io.walrus.bench.engine.TopicAppender;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Few threads keep many appends in flight: each acknowledgement of a topic, handed to the thread that owns the topic, is
- * followed by its next append. This is how an event loop drives a log.
+ * Few threads keep many appends in flight: each acknowledgement of a topic, handed to the thread
+ * that owns the topic, is followed by its next append. This is how an event loop drives a log.
  */
 final class PipelinedRun {
     private final Task task;

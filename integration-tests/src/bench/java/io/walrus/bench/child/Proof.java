@@ -12,7 +12,11 @@ final class Proof {
         long good = Engines.countGood(task.engine(), task.setup(), ledger);
         if (good != ledger.total()) {
             throw new IllegalStateException(
-                    task.engine() + " acknowledged " + ledger.total() + " entries, but read back " + good);
+                    task.engine()
+                            + " acknowledged "
+                            + ledger.total()
+                            + " entries, but read back "
+                            + good);
         }
         findings.put("readBack", good);
     }

@@ -46,7 +46,9 @@ public final class CompressionBench {
 
     private CompressionBench(List<String> arguments) {
         OptionParser.parse(
-                arguments, Map.of("--check", () -> check = true, "--quick", this::shrink), this::set);
+                arguments,
+                Map.of("--check", () -> check = true, "--quick", this::shrink),
+                this::set);
     }
 
     /** Runs the suite and returns the exit code. */

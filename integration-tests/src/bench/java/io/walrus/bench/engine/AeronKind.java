@@ -36,7 +36,10 @@ final class AeronKind implements EngineKind {
     private static final int FIRST_STREAM = 1000;
     private static final int REPLAY_STREAM = 999;
 
-    /** Aeron has no wake-ups, so its recorder and its publisher poll. Shorter pauses cost it more CPU time for each append. */
+    /**
+     * Aeron has no wake-ups, so its recorder and its publisher poll. Shorter pauses cost it more
+     * CPU time for each append.
+     */
     private static final long POLL_NANOS = 400_000;
 
     /** The driver only cleans buffers and moves the publisher's limit, which is far ahead. */

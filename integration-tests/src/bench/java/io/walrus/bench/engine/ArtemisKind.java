@@ -24,12 +24,12 @@ import org.apache.activemq.artemis.core.journal.impl.JournalImpl;
 import org.apache.activemq.artemis.core.journal.impl.JournalReaderCallback;
 
 /**
- * The journal of ActiveMQ Artemis with its broker's defaults: files of 10 MiB, a pool of 10, a write buffer of 490 KiB. The
- * time after which the buffer is flushed is measured on this disk, as {@code artemis create} does it. All topics share the
- * journal; a record's id says which it is.
+ * The journal of ActiveMQ Artemis with its broker's defaults: files of 10 MiB, a pool of 10, a
+ * write buffer of 490 KiB. The time after which the buffer is flushed is measured on this disk, as
+ * {@code artemis create} does it. All topics share the journal; a record's id says which it is.
  *
- * <p>An append that is not synced only queues the record, without bound; to be counted it must have been written, so each
- * appender keeps at most 1,000 on their way, as a broker's credits would.
+ * <p>An append that is not synced only queues the record, without bound; to be counted it must have
+ * been written, so each appender keeps at most 1,000 on their way, as a broker's credits would.
  */
 final class ArtemisKind implements EngineKind {
     /** How the journal reaches the disk. */
@@ -64,9 +64,13 @@ final class ArtemisKind implements EngineKind {
             return List.of();
         }
         Files.createDirectories(nativeLibraries);
-        try (InputStream library = ArtemisKind.class.getResourceAsStream("/lib/linux-x86_64/" + NATIVE_LIBRARY)) {
+        try (InputStream library =
+                ArtemisKind.class.getResourceAsStream("/lib/linux-x86_64/" + NATIVE_LIBRARY)) {
             if (library != null) {
-                Files.copy(library, nativeLibraries.resolve(NATIVE_LIBRARY), StandardCopyOption.REPLACE_EXISTING);
+                Files.copy(
+                        library,
+                        nativeLibraries.resolve(NATIVE_LIBRARY),
+                        StandardCopyOption.REPLACE_EXISTING);
             }
         }
         return List.of("-Djava.library.path=" + nativeLibraries);
@@ -113,16 +117,22 @@ final class ArtemisKind implements EngineKind {
     }
 
     private JournalImpl journal(SequentialFileFactory factory) {
-        return new JournalImpl(FILE_BYTES, 2, 10, 10, 30, factory, "activemq-data", "amq", disk.ioMax);
+        return new JournalImpl(
+                FILE_BYTES, 2, 10, 10, 30, factory, "activemq-data", "amq", disk.ioMax);
     }
 
     private SequentialFileFactory factory(File directory) throws IOException {
         int timeoutNanos = SyncTime.nanos(directory.toPath());
         return switch (disk) {
-            case NIO -> new NIOSequentialFileFactory(directory, true, BUFFER_BYTES, timeoutNanos, 1, false);
-            case AIO -> new AIOSequentialFileFactory(directory, BUFFER_BYTES, timeoutNanos, disk.ioMax, false);
+            case NIO ->
+                    new NIOSequentialFileFactory(
+                            directory, true, BUFFER_BYTES, timeoutNanos, 1, false);
+            case AIO ->
+                    new AIOSequentialFileFactory(
+                            directory, BUFFER_BYTES, timeoutNanos, disk.ioMax, false);
             case MAPPED ->
-                    new MappedSequentialFileFactory(directory, FILE_BYTES, true, BUFFER_BYTES, timeoutNanos, null);
+                    new MappedSequentialFileFactory(
+                            directory, FILE_BYTES, true, BUFFER_BYTES, timeoutNanos, null);
         };
     }
 
@@ -135,7 +145,8 @@ final class ArtemisKind implements EngineKind {
             SequentialFileFactory factory = factory(directory);
             factory.start();
             journal = journal(factory);
-            // One growing set of live records, as a broker whose consumers are away: nothing to compact.
+            // One growing set of live records, as a broker whose consumers are away: nothing to
+            // compact.
             journal.setAutoReclaim(false);
             journal.start();
             journal.load(new ArrayList<>(), new ArrayList<>(), null);
@@ -203,7 +214,12 @@ final class ArtemisKind implements EngineKind {
             @Override
             public void appendAsync(byte[] payload, Ack acked) throws IOException {
                 try {
-                    journal.appendAddRecord(nextId++, (byte) 1, new Encoded(payload), durable, new Completion(acked));
+                    journal.appendAddRecord(
+                            nextId++,
+                            (byte) 1,
+                            new Encoded(payload),
+                            durable,
+                            new Completion(acked));
                 } catch (Exception e) {
                     throw new IOException(e);
                 }

@@ -16,8 +16,9 @@ import net.openhft.chronicle.queue.impl.single.SingleChronicleQueueBuilder;
 import net.openhft.chronicle.wire.DocumentContext;
 
 /**
- * Chronicle Queue: a queue per topic with the defaults, and {@code sync()} for durability. An append
- * copies its payload straight into the queue, and a read copies each entry into a reused buffer.
+ * Chronicle Queue: a queue per topic with the defaults, and {@code sync()} for durability. An
+ * append copies its payload straight into the queue, and a read copies each entry into a reused
+ * buffer.
  */
 final class ChronicleKind implements EngineKind {
     @Override
@@ -31,13 +32,24 @@ final class ChronicleKind implements EngineKind {
         List<String> flags = new ArrayList<>();
         flags.add("-Dchronicle.analytics.disable=true");
         flags.add("-Dchronicle.announcer.disable=true");
-        for (String exported : List.of("java.base/jdk.internal.ref", "java.base/sun.nio.ch", "jdk.unsupported/sun.misc",
-                "jdk.compiler/com.sun.tools.javac.file")) {
+        for (String exported :
+                List.of(
+                        "java.base/jdk.internal.ref",
+                        "java.base/sun.nio.ch",
+                        "jdk.unsupported/sun.misc",
+                        "jdk.compiler/com.sun.tools.javac.file")) {
             flags.add("--add-exports=" + exported + "=ALL-UNNAMED");
         }
-        for (String opened : List.of("jdk.compiler/com.sun.tools.javac", "java.base/java.lang",
-                "java.base/java.lang.reflect", "java.base/java.io", "java.base/java.util", "java.base/java.nio",
-                "java.base/sun.nio.ch", "java.base/jdk.internal.ref")) {
+        for (String opened :
+                List.of(
+                        "jdk.compiler/com.sun.tools.javac",
+                        "java.base/java.lang",
+                        "java.base/java.lang.reflect",
+                        "java.base/java.io",
+                        "java.base/java.util",
+                        "java.base/java.nio",
+                        "java.base/sun.nio.ch",
+                        "java.base/jdk.internal.ref")) {
             flags.add("--add-opens=" + opened + "=ALL-UNNAMED");
         }
         return flags;
@@ -56,7 +68,8 @@ final class ChronicleKind implements EngineKind {
 
         private synchronized ChronicleQueue queue(int topic) {
             SingleChronicleQueueBuilder builder =
-                    SingleChronicleQueueBuilder.binary(setup.directory().resolve(setup.topicName(topic)));
+                    SingleChronicleQueueBuilder.binary(
+                            setup.directory().resolve(setup.topicName(topic)));
             if (durable) {
                 builder.syncMode(SyncMode.SYNC);
             }

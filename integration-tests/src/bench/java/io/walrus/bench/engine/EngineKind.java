@@ -13,7 +13,10 @@ interface EngineKind {
         return List.of();
     }
 
-    /** Reads a closed directory back and returns how many of the acknowledged entries are there, unchanged. */
+    /**
+     * Reads a closed directory back and returns how many of the acknowledged entries are there,
+     * unchanged.
+     */
     default long countGood(EngineSetup setup, Ledger ledger) throws IOException {
         long good = 0;
         try (LogEngine engine = open(setup.with(Durability.NONE))) {

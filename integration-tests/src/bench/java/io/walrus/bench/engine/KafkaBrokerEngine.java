@@ -23,13 +23,15 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /**
  * A real Kafka broker over loopback: its own JVM, one partition per topic, one producer per topic.
  *
- * <p>Durable means {@code flush.messages=1} and {@code acks=all}; otherwise the broker's page cache acknowledges and the
- * producer batches as it was made to.
+ * <p>Durable means {@code flush.messages=1} and {@code acks=all}; otherwise the broker's page cache
+ * acknowledges and the producer batches as it was made to.
  */
 final class KafkaBrokerEngine implements LogEngine {
     /** How the producers are set up. */
     enum Tuning {
-        /** As a throughput guide advises: lingering, large batches, the leader's acknowledgement. */
+        /**
+         * As a throughput guide advises: lingering, large batches, the leader's acknowledgement.
+         */
         BATCHES,
         /** Untouched. */
         DEFAULT
@@ -58,9 +60,11 @@ final class KafkaBrokerEngine implements LogEngine {
 
     @Override
     public long scan(int topic, EntryVisitor visitor) {
-        Map<String, Object> settings = Map.of("bootstrap.servers", address, "fetch.max.bytes", 64 << 20);
+        Map<String, Object> settings =
+                Map.of("bootstrap.servers", address, "fetch.max.bytes", 64 << 20);
         try (KafkaConsumer<byte[], byte[]> consumer =
-                new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+                new KafkaConsumer<>(
+                        settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             TopicPartition partition = new TopicPartition(setup.topicName(topic), 0);
             consumer.assign(List.of(partition));
             consumer.seekToBeginning(List.of(partition));
@@ -103,11 +107,10 @@ final class KafkaBrokerEngine implements LogEngine {
                         KafkaBrokerMain.class.getName(),
                         directory.toString(),
                         Integer.toString(port));
-        return
-                new ProcessBuilder(command)
-                        .redirectErrorStream(true)
-                        .redirectOutput(directory.resolve("broker.log").toFile())
-                        .start();
+        return new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve("broker.log").toFile())
+                .start();
     }
 
     private void createTopics() throws IOException {
@@ -115,17 +118,25 @@ final class KafkaBrokerEngine implements LogEngine {
                 setup.durability() == Durability.EACH ? Map.of("flush.messages", "1") : Map.of();
         List<NewTopic> wanted =
                 IntStream.range(0, setup.topics())
-                        .mapToObj(topic -> new NewTopic(setup.topicName(topic), 1, (short) 1).configs(configs))
+                        .mapToObj(
+                                topic ->
+                                        new NewTopic(setup.topicName(topic), 1, (short) 1)
+                                                .configs(configs))
                         .toList();
         Map<String, Object> settings =
-                Map.of("bootstrap.servers", address, "default.api.timeout.ms", (int) START_TIME.toMillis());
+                Map.of(
+                        "bootstrap.servers",
+                        address,
+                        "default.api.timeout.ms",
+                        (int) START_TIME.toMillis());
         try (Admin admin = Admin.create(settings)) {
             if (admin.listTopics().names().get().isEmpty()) {
                 admin.createTopics(wanted).all().get();
             }
         } catch (ExecutionException e) {
             close();
-            throw new IOException("the Kafka broker did not come up; see broker.log in " + setup.directory(), e);
+            throw new IOException(
+                    "the Kafka broker did not come up; see broker.log in " + setup.directory(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             close();
@@ -146,15 +157,27 @@ final class KafkaBrokerEngine implements LogEngine {
         return switch (tuning) {
             case DEFAULT -> Map.of("bootstrap.servers", address);
             case BATCHES ->
-                    Map.of("bootstrap.servers", address, "acks", "1", "enable.idempotence", false, "linger.ms", 5,
-                            "batch.size", 256 << 10, "compression.type", "none");
+                    Map.of(
+                            "bootstrap.servers",
+                            address,
+                            "acks",
+                            "1",
+                            "enable.idempotence",
+                            false,
+                            "linger.ms",
+                            5,
+                            "batch.size",
+                            256 << 10,
+                            "compression.type",
+                            "none");
         };
     }
 
     private final class ProducerAppender implements TopicAppender {
         private final String topic;
         private final KafkaProducer<byte[], byte[]> producer =
-                new KafkaProducer<>(producerSettings(), new ByteArraySerializer(), new ByteArraySerializer());
+                new KafkaProducer<>(
+                        producerSettings(), new ByteArraySerializer(), new ByteArraySerializer());
         private volatile Exception failure;
 
         ProducerAppender(String topic) {

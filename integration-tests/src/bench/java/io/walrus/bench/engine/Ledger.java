@@ -3,7 +3,10 @@ package io.walrus.bench.engine;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** What was acknowledged, per topic, to be compared with what can be read back. Safe for all threads. */
+/**
+ * What was acknowledged, per topic, to be compared with what can be read back. Safe for all
+ * threads.
+ */
 public final class Ledger {
     private final Payloads payloads;
     private final AtomicLongArray counts;

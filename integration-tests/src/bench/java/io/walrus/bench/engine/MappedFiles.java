@@ -15,14 +15,16 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * A plain mapped file with a checksum per entry: what a log could reach if it had nothing to promise.
+ * A plain mapped file with a checksum per entry: what a log could reach if it had nothing to
+ * promise.
  *
  * <pre>
  *  0        4       8
  *  | length | crc32c | payload |     repeated in files of 128 MiB; length 0 ends a file
  * </pre>
  *
- * Files are sparse when mapped, as a plain program would do it; a full disk would be a fault in the middle of a write.
+ * Files are sparse when mapped, as a plain program would do it; a full disk would be a fault in the
+ * middle of a write.
  */
 final class MappedFiles implements LogEngine {
     private static final int HEADER_BYTES = 8;
@@ -56,7 +58,8 @@ final class MappedFiles implements LogEngine {
                 crc.reset();
                 crc.update(whole);
                 if ((int) crc.getValue() != whole.getInt(position + 4)) {
-                    throw new IOException("checksum differs at " + position + " of " + file(topic, number));
+                    throw new IOException(
+                            "checksum differs at " + position + " of " + file(topic, number));
                 }
                 whole.position(start);
                 visitor.see(whole);

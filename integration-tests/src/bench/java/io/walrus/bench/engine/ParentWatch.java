@@ -2,13 +2,19 @@ package io.walrus.bench.engine;
 
 import java.io.IOException;
 
-/** Ends this JVM when the one that started it is gone, however it went: nothing is left behind on the machine. */
+/**
+ * Ends this JVM when the one that started it is gone, however it went: nothing is left behind on
+ * the machine.
+ */
 public final class ParentWatch {
     private static final int PARENT_GONE = 3;
 
     private ParentWatch() {}
 
-    /** The parent holds our standard input open and never writes to it. No exit hooks: some peers' hang. */
+    /**
+     * The parent holds our standard input open and never writes to it. No exit hooks: some peers'
+     * hang.
+     */
     public static void start() {
         Thread watch = new Thread(ParentWatch::awaitEnd, "parent-watch");
         watch.setDaemon(true);

@@ -14,7 +14,8 @@ import java.nio.file.Path;
 import java.util.Set;
 
 /**
- * The references: a growing file per topic, one positional write per entry, optionally opened with O_SYNC or O_DSYNC.
+ * The references: a growing file per topic, one positional write per entry, optionally opened with
+ * O_SYNC or O_DSYNC.
  *
  * <pre>
  *  0        4
@@ -31,7 +32,8 @@ final class PlainFiles implements LogEngine {
     /** {@code sync} is null for no sync at all. */
     PlainFiles(EngineSetup setup, OpenOption sync) {
         if (setup.durability() == Durability.EACH && sync == null) {
-            throw new EngineUnavailableException("plain pwrite is never durable; use osync or odsync");
+            throw new EngineUnavailableException(
+                    "plain pwrite is never durable; use osync or odsync");
         }
         this.setup = setup;
         this.sync = sync;
@@ -54,7 +56,10 @@ final class PlainFiles implements LogEngine {
             long size = channel.size();
             while (position < size) {
                 ByteBuffer window =
-                        channel.map(MapMode.READ_ONLY, position, Math.min(WINDOW_BYTES, size - position))
+                        channel.map(
+                                        MapMode.READ_ONLY,
+                                        position,
+                                        Math.min(WINDOW_BYTES, size - position))
                                 .order(ByteOrder.LITTLE_ENDIAN);
                 int end = 0;
                 while (window.limit() - end >= HEADER_BYTES) {
@@ -67,7 +72,8 @@ final class PlainFiles implements LogEngine {
                     entries++;
                 }
                 if (end == 0) {
-                    throw new IOException("torn entry at position " + position + " of " + file(topic));
+                    throw new IOException(
+                            "torn entry at position " + position + " of " + file(topic));
                 }
                 position += end;
             }
@@ -90,7 +96,8 @@ final class PlainFiles implements LogEngine {
     private static final class FileAppender implements TopicAppender {
         private final FileChannel channel;
         private final ByteBuffer scratch =
-                ByteBuffer.allocateDirect(HEADER_BYTES + Payloads.BYTES_MAX).order(ByteOrder.LITTLE_ENDIAN);
+                ByteBuffer.allocateDirect(HEADER_BYTES + Payloads.BYTES_MAX)
+                        .order(ByteOrder.LITTLE_ENDIAN);
         private long position;
 
         FileAppender(FileChannel channel) throws IOException {

@@ -17,11 +17,13 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * RocksDB used as a log only: {@code WriteBatch.putLogData} puts the bytes into the write-ahead log and nowhere else, one
- * batch per entry, with {@code sync} for durability (its own group commit merges the writers).
+ * RocksDB used as a log only: {@code WriteBatch.putLogData} puts the bytes into the write-ahead log
+ * and nowhere else, one batch per entry, with {@code sync} for durability (its own group commit
+ * merges the writers).
  *
- * <p>Topics share the log, as column families would. Reading back walks the log files in their documented format (32 KiB
- * blocks of records with a 7-byte header), because opening the database again would drop them.
+ * <p>Topics share the log, as column families would. Reading back walks the log files in their
+ * documented format (32 KiB blocks of records with a 7-byte header), because opening the database
+ * again would drop them.
  */
 final class RocksKind implements EngineKind {
     @Override
@@ -47,7 +49,8 @@ final class RocksKind implements EngineKind {
         private final Options options =
                 new Options()
                         .setCreateIfMissing(true)
-                        // Nothing reaches a memtable, so the log must not be dropped for being large.
+                        // Nothing reaches a memtable, so the log must not be dropped for being
+                        // large.
                         .setMaxTotalWalSize(1L << 42);
         private final WriteOptions writeOptions = new WriteOptions();
         private final RocksDB db;
@@ -127,7 +130,8 @@ final class RocksKind implements EngineKind {
         private final Path file;
         private final Ledger ledger;
         private final long[] next;
-        private final ByteBuffer batch = ByteBuffer.allocate(16 << 20).order(ByteOrder.LITTLE_ENDIAN);
+        private final ByteBuffer batch =
+                ByteBuffer.allocate(16 << 20).order(ByteOrder.LITTLE_ENDIAN);
         private long good;
 
         RocksLogWalk(Path file, Ledger ledger, long[] next) {

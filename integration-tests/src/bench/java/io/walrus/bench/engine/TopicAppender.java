@@ -8,9 +8,13 @@ public interface TopicAppender extends Closeable {
     /** Appends one entry and returns when the durability that the engine was opened with holds. */
     void append(byte[] payload) throws IOException;
 
-    /** Appends one entry without waiting; {@code acked} runs once the durability holds, on a thread of the engine. */
+    /**
+     * Appends one entry without waiting; {@code acked} runs once the durability holds, on a thread
+     * of the engine.
+     */
     default void appendAsync(byte[] payload, Ack acked) throws IOException {
-        throw new EngineUnavailableException(getClass().getSimpleName() + " appends only one by one");
+        throw new EngineUnavailableException(
+                getClass().getSimpleName() + " appends only one by one");
     }
 
     @Override

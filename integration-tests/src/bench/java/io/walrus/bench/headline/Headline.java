@@ -162,8 +162,7 @@ record Headline(Part part, String row, String title, String unit, double target,
                             "Embedded appends, no sync",
                             "entries/s",
                             1),
-                    new Headline(
-                            Part.ENGINE_READ, "read-back: rate", "Embedded scan", "entries/s"),
+                    new Headline(Part.ENGINE_READ, "read-back: rate", "Embedded scan", "entries/s"),
                     new Headline(
                                     Part.ENGINE_SCAN,
                                     "scan-cost: cpuNanosPerOperation",

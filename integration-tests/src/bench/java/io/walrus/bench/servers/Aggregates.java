@@ -39,7 +39,11 @@ record Aggregates(BlockingTopic<String, String> topic, int keys) {
                     topic.async()
                             .appendAll(
                                     IntStream.range(first, first + BATCH)
-                                            .mapToObj(at -> topic.record(key(at % keys), event(at / keys)))
+                                            .mapToObj(
+                                                    at ->
+                                                            topic.record(
+                                                                    key(at % keys),
+                                                                    event(at / keys)))
                                             .toList()));
             if (inFlight.size() == BATCHES_IN_FLIGHT) {
                 inFlight.remove().await();

@@ -35,7 +35,10 @@ final class CommandPauses {
         for (int thread = 0; thread < THREADS; thread++) {
             tasks.add(() -> repeat(aggregates::decide, commands));
             tasks.add(
-                    () -> repeat(key -> aggregates.topic().append(key, Aggregates.event(0)), appends));
+                    () ->
+                            repeat(
+                                    key -> aggregates.topic().append(key, Aggregates.event(0)),
+                                    appends));
         }
         tasks.add(() -> cause(change));
         CommandRuns.sumInParallel(tasks);

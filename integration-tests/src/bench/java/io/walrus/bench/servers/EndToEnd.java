@@ -8,8 +8,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 
 /**
- * A producer that sends at a fixed rate whatever the answers do, and a consumer. An entry is timed from when it was due, so that
- * those that wait behind a slow one count as well.
+ * A producer that sends at a fixed rate whatever the answers do, and a consumer. An entry is timed
+ * from when it was due, so that those that wait behind a slow one count as well.
  */
 final class EndToEnd {
     private static final long PERIOD_NANOS = 100_000;
@@ -23,7 +23,8 @@ final class EndToEnd {
     private EndToEnd() {}
 
     static double[] run(LogServer server, String log, Span span) throws Exception {
-        try (LogConnection producer = server.connect(); LogConnection consumer = server.connect()) {
+        try (LogConnection producer = server.connect();
+                LogConnection consumer = server.connect()) {
             Reader reader = consumer.reader(log);
             Histogram times = new Histogram(3);
             Span.Clock clock = span.start();
@@ -75,12 +76,14 @@ final class EndToEnd {
         long[] last = {0};
         long count = 0;
         while (last[0] != END) {
-            count += reader.read(due -> {
-                if (due != END && clock.counts(due)) {
-                    times.recordValue(Math.max(0, System.nanoTime() - due));
-                }
-                last[0] = due;
-            });
+            count +=
+                    reader.read(
+                            due -> {
+                                if (due != END && clock.counts(due)) {
+                                    times.recordValue(Math.max(0, System.nanoTime() - due));
+                                }
+                                last[0] = due;
+                            });
         }
         return count;
     }

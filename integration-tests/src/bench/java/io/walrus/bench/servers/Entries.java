@@ -14,7 +14,11 @@ final class Entries {
         byte[] end = tail.getBytes(StandardCharsets.US_ASCII);
         byte[] entry = new byte[entryBytes];
         new Random(7).nextBytes(entry);
-        numbers = ByteBuffer.allocate(head.length + entryBytes + end.length).put(head).put(entry).put(end);
+        numbers =
+                ByteBuffer.allocate(head.length + entryBytes + end.length)
+                        .put(head)
+                        .put(entry)
+                        .put(end);
         request = numbers.array();
         entryAt = head.length;
     }

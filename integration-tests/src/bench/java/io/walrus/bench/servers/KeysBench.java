@@ -73,7 +73,8 @@ public final class KeysBench {
                 Machine.describe(dir)
                         + "\n\n| Workload | Unit | Result | Reference | Ratio |\n|---|---|---:|---:|---:|");
         try (var nodes =
-                new BenchCluster("keys", NODES, new BenchCluster.Setup(dir, results, "", PATIENCE))) {
+                new BenchCluster(
+                        "keys", NODES, new BenchCluster.Setup(dir, results, "", PATIENCE))) {
             // Polling would count as the cost of a load.
             nodes.set("WALRUS_BUSY_POLL", "0");
             nodes.start();
@@ -193,7 +194,9 @@ public final class KeysBench {
         return empty;
     }
 
-    /** Waits until the replicas have nearly all postings, which take a long each, on their disks. */
+    /**
+     * Waits until the replicas have nearly all postings, which take a long each, on their disks.
+     */
     private Aggregates fill(int keys) throws Exception {
         Aggregates aggregates = readByKey(create("keys-" + keys, keys));
         double indexed = nodes.sum(INDEX_BYTES) + 0.95 * NODES * Long.BYTES * aggregates.records();
@@ -239,7 +242,12 @@ public final class KeysBench {
 
     private void print(String row, double result, double reference) {
         out.printf(
-                Locale.ROOT, "| %s | %.1f | %.1f | %.2f |%n", row, result, reference, result / reference);
+                Locale.ROOT,
+                "| %s | %.1f | %.1f | %.2f |%n",
+                row,
+                result,
+                reference,
+                result / reference);
     }
 
     private double cpuMicros(Aggregates aggregates, int from, int seconds) throws Exception {

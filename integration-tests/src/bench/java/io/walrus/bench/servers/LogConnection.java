@@ -4,7 +4,10 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.function.LongConsumer;
 
-/** One connection to a server. One thread; a refusal is an {@link IOException} with the server's words. */
+/**
+ * One connection to a server. One thread; a refusal is an {@link IOException} with the server's
+ * words.
+ */
 interface LogConnection extends Closeable {
     void create(String log) throws IOException;
 
@@ -24,7 +27,9 @@ interface LogConnection extends Closeable {
 
     void deleteGroup(String log, String group) throws IOException;
 
-    /** @param entriesMax how many it takes at once */
+    /**
+     * @param entriesMax how many it takes at once
+     */
     Worker worker(String log, String group, String name, int entriesMax) throws IOException;
 
     /** How many entries of the log the group has not done. */

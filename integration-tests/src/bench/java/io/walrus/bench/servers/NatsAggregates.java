@@ -1,12 +1,9 @@
 package io.walrus.bench.servers;
 
-import io.nats.client.api.Replica;
 import io.nats.client.Connection;
-import io.nats.client.PurgeOptions;
+import io.nats.client.api.Replica;
 import io.nats.client.api.StreamInfo;
 import io.walrus.bench.wire.NatsCluster;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
@@ -32,7 +29,9 @@ final class NatsAggregates {
         int records = Aggregates.EVENTS * keys;
         for (int at = 0; at < records; at++) {
             filler.publish(
-                    Aggregates.key(at % keys), Aggregates.event(at / keys), (at + 1) % IN_FLIGHT == 0);
+                    Aggregates.key(at % keys),
+                    Aggregates.event(at / keys),
+                    (at + 1) % IN_FLIGHT == 0);
         }
         filler.close();
         servers.restartDurable();

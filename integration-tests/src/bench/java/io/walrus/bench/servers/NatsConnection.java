@@ -13,7 +13,10 @@ final class NatsConnection implements LogConnection {
     private static final int READER_WAIT_MILLIS = 20_000;
     private static final byte[] CRLF = {'\r', '\n'};
 
-    /** Where answers, acknowledgements of appends, and entries go; the number of each subscription is its place here. */
+    /**
+     * Where answers, acknowledgements of appends, and entries go; the number of each subscription
+     * is its place here.
+     */
     private static final String[] INBOXES = {"", ".api", ".ack", ".entries"};
 
     private static final int API = 1;
@@ -33,7 +36,8 @@ final class NatsConnection implements LogConnection {
 
     NatsConnection(int port) throws IOException {
         wire = new Wire(port);
-        wire.put("CONNECT {\"verbose\":false,\"pedantic\":false,\"headers\":true,\"no_responders\":true,\"lang\":\"bench\",\"version\":\"1\",\"protocol\":1}\r\n");
+        wire.put(
+                "CONNECT {\"verbose\":false,\"pedantic\":false,\"headers\":true,\"no_responders\":true,\"lang\":\"bench\",\"version\":\"1\",\"protocol\":1}\r\n");
         for (int i = 1; i < INBOXES.length; i++) {
             wire.put("SUB " + inbox + INBOXES[i] + " " + i + "\r\n");
         }
@@ -60,7 +64,10 @@ final class NatsConnection implements LogConnection {
         return false;
     }
 
-    /** {@code MSG subject subscription [reply-to] bytes}, or with the bytes of the headers before all bytes as {@code HMSG}. */
+    /**
+     * {@code MSG subject subscription [reply-to] bytes}, or with the bytes of the headers before
+     * all bytes as {@code HMSG}.
+     */
     private void readHead(int length) throws IOException {
         int words = 0;
         for (int i = 0; i < length; i++) {
@@ -104,7 +111,10 @@ final class NatsConnection implements LogConnection {
 
     private JsonObject ask(String subject, JsonObject request) throws IOException {
         byte[] body = request.encode().getBytes(StandardCharsets.UTF_8);
-        wire.put("PUB $JS.API." + subject + " " + inbox + INBOXES[API] + " " + body.length + "\r\n").put(body).put(CRLF).flush();
+        wire.put("PUB $JS.API." + subject + " " + inbox + INBOXES[API] + " " + body.length + "\r\n")
+                .put(body)
+                .put(CRLF)
+                .flush();
         while (!message() || subscription != API) {
             skipBody();
         }
@@ -117,7 +127,14 @@ final class NatsConnection implements LogConnection {
 
     @Override
     public void create(String log) throws IOException {
-        ask("STREAM.CREATE." + log, new JsonObject("{\"name\":\"" + log + "\",\"subjects\":[\"" + log + "\"],\"storage\":\"file\",\"retention\":\"limits\",\"num_replicas\":1}"));
+        ask(
+                "STREAM.CREATE." + log,
+                new JsonObject(
+                        "{\"name\":\""
+                                + log
+                                + "\",\"subjects\":[\""
+                                + log
+                                + "\"],\"storage\":\"file\",\"retention\":\"limits\",\"num_replicas\":1}"));
     }
 
     @Override
@@ -127,12 +144,18 @@ final class NatsConnection implements LogConnection {
 
     @Override
     public long count(String log) throws IOException {
-        return ask("STREAM.INFO." + log, new JsonObject()).getJsonObject("state").getLong("messages");
+        return ask("STREAM.INFO." + log, new JsonObject())
+                .getJsonObject("state")
+                .getLong("messages");
     }
 
     @Override
     public Appender appender(String log, int entryBytes) {
-        Entries entries = new Entries("PUB " + log + " " + inbox + INBOXES[ACK] + " " + entryBytes + "\r\n", entryBytes, "\r\n");
+        Entries entries =
+                new Entries(
+                        "PUB " + log + " " + inbox + INBOXES[ACK] + " " + entryBytes + "\r\n",
+                        entryBytes,
+                        "\r\n");
         return new Appender(wire, entries, this::takeAck);
     }
 
@@ -149,18 +172,35 @@ final class NatsConnection implements LogConnection {
         return isAck;
     }
 
-    /** Pulls entries of a consumer; asks for more when half of those that it asked for have come. */
+    /**
+     * Pulls entries of a consumer; asks for more when half of those that it asked for have come.
+     */
     private final class Pull {
         private final byte[] request;
         private final int batch;
         private final int refill;
         private int expected;
 
-        /** @param isAhead asks before all have come, which a worker must not, since others could have them */
+        /**
+         * @param isAhead asks before all have come, which a worker must not, since others could
+         *     have them
+         */
         Pull(String log, String consumer, int batch, int waitMillis, boolean isAhead) {
             String body = "{\"batch\":" + batch + ",\"expires\":" + waitMillis + "000000}";
-            this.request = ("PUB $JS.API.CONSUMER.MSG.NEXT." + log + "." + consumer + " " + inbox + INBOXES[ENTRIES] + " " + body.length() + "\r\n" + body + "\r\n")
-                    .getBytes(StandardCharsets.US_ASCII);
+            this.request =
+                    ("PUB $JS.API.CONSUMER.MSG.NEXT."
+                                    + log
+                                    + "."
+                                    + consumer
+                                    + " "
+                                    + inbox
+                                    + INBOXES[ENTRIES]
+                                    + " "
+                                    + body.length()
+                                    + "\r\n"
+                                    + body
+                                    + "\r\n")
+                            .getBytes(StandardCharsets.US_ASCII);
             this.batch = batch;
             this.refill = isAhead ? batch / 2 : 0;
         }
@@ -172,7 +212,10 @@ final class NatsConnection implements LogConnection {
             }
         }
 
-        /** Takes the message whose line was read; whether it was an entry and not the end of a request. */
+        /**
+         * Takes the message whose line was read; whether it was an entry and not the end of a
+         * request.
+         */
         private boolean takeEntry(LongConsumer entries) throws IOException {
             if (headerBytes > 0) {
                 expected -= pending(body());
@@ -188,18 +231,29 @@ final class NatsConnection implements LogConnection {
         private int pending(String status) {
             String name = "Nats-Pending-Messages: ";
             int at = status.indexOf(name);
-            return at < 0 ? expected : Integer.parseInt(status.substring(at + name.length(), status.indexOf('\r', at)));
+            return at < 0
+                    ? expected
+                    : Integer.parseInt(
+                            status.substring(at + name.length(), status.indexOf('\r', at)));
         }
     }
 
     private void createConsumer(String log, String name, JsonObject config) throws IOException {
         config.put("name", name).put("deliver_policy", "all").put("max_waiting", 512);
-        ask("CONSUMER.CREATE." + log + "." + name, new JsonObject().put("stream_name", log).put("config", config));
+        ask(
+                "CONSUMER.CREATE." + log + "." + name,
+                new JsonObject().put("stream_name", log).put("config", config));
     }
 
     @Override
     public Reader reader(String log) throws IOException {
-        createConsumer(log, inbox, new JsonObject().put("ack_policy", "none").put("mem_storage", true).put("inactive_threshold", 60_000_000_000L));
+        createConsumer(
+                log,
+                inbox,
+                new JsonObject()
+                        .put("ack_policy", "none")
+                        .put("mem_storage", true)
+                        .put("inactive_threshold", 60_000_000_000L));
         Pull pull = new Pull(log, inbox, FETCHED_MAX, READER_WAIT_MILLIS, true);
         return entries -> {
             pull.ask();
@@ -213,7 +267,13 @@ final class NatsConnection implements LogConnection {
 
     @Override
     public void createGroup(String log, String group) throws IOException {
-        createConsumer(log, group, new JsonObject().put("durable_name", group).put("ack_policy", "explicit").put("max_ack_pending", -1));
+        createConsumer(
+                log,
+                group,
+                new JsonObject()
+                        .put("durable_name", group)
+                        .put("ack_policy", "explicit")
+                        .put("max_ack_pending", -1));
     }
 
     @Override
@@ -226,11 +286,15 @@ final class NatsConnection implements LogConnection {
         return new GroupWorker(new Pull(log, group, entriesMax, WORKER_WAIT_MILLIS, false));
     }
 
-    /** Entries and confirmations come as they like; an entry that comes while others are acknowledged is of the next take. */
+    /**
+     * Entries and confirmations come as they like; an entry that comes while others are
+     * acknowledged is of the next take.
+     */
     private final class GroupWorker implements Worker {
         private final Pull pull;
         private final byte[] start = "PUB ".getBytes(StandardCharsets.US_ASCII);
-        private final byte[] end = (" " + inbox + INBOXES[ACK] + " 4\r\n+ACK\r\n").getBytes(StandardCharsets.US_ASCII);
+        private final byte[] end =
+                (" " + inbox + INBOXES[ACK] + " 4\r\n+ACK\r\n").getBytes(StandardCharsets.US_ASCII);
         private LongConsumer entries;
         private long came;
         private long taken;

@@ -37,7 +37,10 @@ final class RedisConnection implements LogConnection {
         return 0;
     }
 
-    /** Takes a line such as {@code *3}, {@code $100} or {@code :1}, and returns its number; -1 stands for nothing. */
+    /**
+     * Takes a line such as {@code *3}, {@code $100} or {@code :1}, and returns its number; -1
+     * stands for nothing.
+     */
     private int header() throws IOException {
         int length = wire.line();
         if (wire.get(0) == '-') {
@@ -69,12 +72,17 @@ final class RedisConnection implements LogConnection {
 
     @Override
     public Appender appender(String log, int entryBytes) {
-        String start = new String(command("XADD", log, "*", "e"), StandardCharsets.US_ASCII).replace("*4", "*5");
+        String start =
+                new String(command("XADD", log, "*", "e"), StandardCharsets.US_ASCII)
+                        .replace("*4", "*5");
         Entries entries = new Entries(start + "$" + entryBytes + "\r\n", entryBytes, "\r\n");
-        return new Appender(wire, entries, () -> {
-            wire.skip(header() + 2);
-            return true;
-        });
+        return new Appender(
+                wire,
+                entries,
+                () -> {
+                    wire.skip(header() + 2);
+                    return true;
+                });
     }
 
     /** The identifiers of the entries that came last, as {@code $15 1766255000000-0}. */
@@ -121,7 +129,18 @@ final class RedisConnection implements LogConnection {
 
     @Override
     public Reader reader(String log) {
-        byte[] head = cut(command("XREAD", "COUNT", "" + READ_MAX, "BLOCK", "" + READER_WAIT_MILLIS, "STREAMS", log, "0"), "$1\r\n0\r\n");
+        byte[] head =
+                cut(
+                        command(
+                                "XREAD",
+                                "COUNT",
+                                "" + READ_MAX,
+                                "BLOCK",
+                                "" + READER_WAIT_MILLIS,
+                                "STREAMS",
+                                log,
+                                "0"),
+                        "$1\r\n0\r\n");
         byte[] begin = "$1\r\n0\r\n".getBytes(StandardCharsets.US_ASCII);
         Ids ids = new Ids();
         return entries -> {
@@ -152,7 +171,19 @@ final class RedisConnection implements LogConnection {
 
     @Override
     public Worker worker(String log, String group, String name, int entriesMax) {
-        byte[] take = command("XREADGROUP", "GROUP", group, name, "COUNT", "" + entriesMax, "BLOCK", "" + WORKER_WAIT_MILLIS, "STREAMS", log, ">");
+        byte[] take =
+                command(
+                        "XREADGROUP",
+                        "GROUP",
+                        group,
+                        name,
+                        "COUNT",
+                        "" + entriesMax,
+                        "BLOCK",
+                        "" + WORKER_WAIT_MILLIS,
+                        "STREAMS",
+                        log,
+                        ">");
         byte[] acknowledge = command("XACK", log, group);
         int headBytes = "*3\r\n".length();
         Ids ids = new Ids();
@@ -168,10 +199,14 @@ final class RedisConnection implements LogConnection {
 
             @Override
             public void acknowledge() throws IOException {
-                wire.put("*" + (3 + taken) + "\r\n").put(acknowledge, headBytes, acknowledge.length - headBytes).put(ids.bytes, 0, ids.length).flush();
+                wire.put("*" + (3 + taken) + "\r\n")
+                        .put(acknowledge, headBytes, acknowledge.length - headBytes)
+                        .put(ids.bytes, 0, ids.length)
+                        .flush();
                 int done = header();
                 if (done != taken) {
-                    throw new IOException("Redis acknowledged " + done + " of " + taken + " entries");
+                    throw new IOException(
+                            "Redis acknowledged " + done + " of " + taken + " entries");
                 }
             }
         };

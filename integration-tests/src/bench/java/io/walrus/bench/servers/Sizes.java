@@ -9,6 +9,8 @@ package io.walrus.bench.servers;
 record Sizes(int inFlight, int taken) {
     /** With other values where they are not 0. */
     Sizes with(int otherInFlight, int otherTaken) {
-        return new Sizes(otherInFlight == 0 ? inFlight : otherInFlight, otherTaken == 0 ? taken : otherTaken);
+        return new Sizes(
+                otherInFlight == 0 ? inFlight : otherInFlight,
+                otherTaken == 0 ? taken : otherTaken);
     }
 }

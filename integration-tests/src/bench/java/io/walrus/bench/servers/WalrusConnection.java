@@ -38,7 +38,10 @@ final class WalrusConnection implements LogConnection {
     }
 
     private static byte[] frame(String head, int more) {
-        return ByteBuffer.allocate(4).order(ByteOrder.LITTLE_ENDIAN).putInt(head.length() + more).array();
+        return ByteBuffer.allocate(4)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .putInt(head.length() + more)
+                .array();
     }
 
     @Override
@@ -64,15 +67,19 @@ final class WalrusConnection implements LogConnection {
     @Override
     public Appender appender(String log, int entryBytes) {
         String head = "PUT " + log + " ";
-        byte[] request = ByteBuffer.allocate(4 + head.length())
-                .put(frame(head, entryBytes))
-                .put(head.getBytes(StandardCharsets.US_ASCII))
-                .array();
+        byte[] request =
+                ByteBuffer.allocate(4 + head.length())
+                        .put(frame(head, entryBytes))
+                        .put(head.getBytes(StandardCharsets.US_ASCII))
+                        .array();
         Entries entries = new Entries(request, entryBytes, "");
-        return new Appender(wire, entries, () -> {
-            takeOk();
-            return true;
-        });
+        return new Appender(
+                wire,
+                entries,
+                () -> {
+                    takeOk();
+                    return true;
+                });
     }
 
     private void takeOk() throws IOException {
@@ -177,7 +184,18 @@ final class WalrusConnection implements LogConnection {
     @Override
     public Worker worker(String log, String group, String name, int entriesMax) {
         return new Worker() {
-            private final byte[] take = framed("TAKE " + log + " " + group + " " + entriesMax + " " + READ_BYTES_MAX + " 30000 " + WORKER_WAIT_MILLIS);
+            private final byte[] take =
+                    framed(
+                            "TAKE "
+                                    + log
+                                    + " "
+                                    + group
+                                    + " "
+                                    + entriesMax
+                                    + " "
+                                    + READ_BYTES_MAX
+                                    + " 30000 "
+                                    + WORKER_WAIT_MILLIS);
             private final byte[] receipts = new byte[entriesMax * (4 + RECEIPT_BYTES)];
             private int taken;
 

@@ -11,7 +11,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** A blocking socket with a buffer for each way, and what the three protocols have in common. One thread. */
+/**
+ * A blocking socket with a buffer for each way, and what the three protocols have in common. One
+ * thread.
+ */
 final class Wire implements Closeable {
     private final Socket socket;
     private final InputStream in;

@@ -10,8 +10,7 @@ interface Cluster {
     /** With four JVMs on one machine, C2 would take half a core from the servers for minutes. */
     String WITHOUT_C2 = "-XX:TieredStopAtLevel=1";
 
-    List<String> JVM_OPTIONS =
-            List.of("-Xmx512m", WITHOUT_C2, "-XX:+UseTransparentHugePages");
+    List<String> JVM_OPTIONS = List.of("-Xmx512m", WITHOUT_C2, "-XX:+UseTransparentHugePages");
 
     /** Returns the command that starts a node. */
     ProcessBuilder server(int node) throws Exception;

@@ -2,8 +2,8 @@ package io.walrus.bench.sick;
 
 import io.walrus.bench.Samples;
 import io.walrus.bench.Spread;
-import java.util.LinkedHashSet;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;

@@ -73,7 +73,8 @@ public final class SickBench {
             NatsCluster.binary();
         }
         Machine.warnIfBusy(progress);
-        return NetworkNamespace.run("", INSIDE, EngineBench.class, List.of(args), progress, Cluster.WITHOUT_C2);
+        return NetworkNamespace.run(
+                "", INSIDE, EngineBench.class, List.of(args), progress, Cluster.WITHOUT_C2);
     }
 
     private int measure(PrintStream out) throws Exception {

@@ -14,18 +14,29 @@ final class EchoMain extends VerticleBase {
 
     public static void main(String[] args) {
         Vertx vertx = Vertx.vertx(new VertxOptions().setPreferNativeTransport(true));
-        vertx.deployVerticle(EchoMain::new, new DeploymentOptions().setInstances(Runtime.getRuntime().availableProcessors()))
-                .onFailure(failure -> {
-                    System.err.println(failure);
-                    System.exit(1);
-                });
+        vertx.deployVerticle(
+                        EchoMain::new,
+                        new DeploymentOptions()
+                                .setInstances(Runtime.getRuntime().availableProcessors()))
+                .onFailure(
+                        failure -> {
+                            System.err.println(failure);
+                            System.exit(1);
+                        });
     }
 
     @Override
     public Future<?> start() {
-        server = vertx.createNetServer(new NetServerOptions().setHost("127.0.0.1").setPort(-1).setTcpNoDelay(true));
+        server =
+                vertx.createNetServer(
+                        new NetServerOptions()
+                                .setHost("127.0.0.1")
+                                .setPort(-1)
+                                .setTcpNoDelay(true));
         return server.connectHandler(socket -> socket.handler(socket::write))
                 .listen()
-                .onSuccess(listening -> System.out.println("clients 127.0.0.1:" + listening.actualPort()));
+                .onSuccess(
+                        listening ->
+                                System.out.println("clients 127.0.0.1:" + listening.actualPort()));
     }
 }

@@ -11,9 +11,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongConsumer;
 
-/** Runs something on several threads and counts what it did in the measured time, behind the warm-up. */
+/**
+ * Runs something on several threads and counts what it did in the measured time, behind the
+ * warm-up.
+ */
 final class Load {
-    /** What one thread does: prepares, starts the clock, works until the deadline and tells how much it has done since it last told. */
+    /**
+     * What one thread does: prepares, starts the clock, works until the deadline and tells how much
+     * it has done since it last told.
+     */
     @FunctionalInterface
     interface Work {
         void run(int thread, Clock clock, LongConsumer done) throws Exception;
@@ -61,14 +67,18 @@ final class Load {
             List<Callable<Void>> all = new ArrayList<>();
             for (int i = 0; i < threads; i++) {
                 int thread = i;
-                all.add(() -> {
-                    work.run(thread, clock, done -> {
-                        if (clock.isMeasured()) {
-                            measured.add(done);
-                        }
-                    });
-                    return null;
-                });
+                all.add(
+                        () -> {
+                            work.run(
+                                    thread,
+                                    clock,
+                                    done -> {
+                                        if (clock.isMeasured()) {
+                                            measured.add(done);
+                                        }
+                                    });
+                            return null;
+                        });
             }
             for (Future<Void> one : pool.invokeAll(all)) {
                 one.get();
