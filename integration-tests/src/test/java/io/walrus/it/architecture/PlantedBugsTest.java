@@ -25,6 +25,7 @@ final class PlantedBugsTest {
 
     private static final Path ROOT =
             Path.of(System.getProperty("walrus.root", "..")).toAbsolutePath();
+    private static final Path PATCHES = ROOT.resolve("integration-tests/planted-bugs");
     private static final Pattern HEADER =
             Pattern.compile(
                     "Promise: (?<promise>.+)\nBug: .+\nCaught by: (?<type>\\w+)(#(?<method>\\w+))?\n\n");
@@ -43,9 +44,18 @@ final class PlantedBugsTest {
     }
 
     static List<Path> patches() throws IOException {
-        return list(ROOT.resolve("integration-tests/planted-bugs")).stream()
-                .filter(file -> file.toString().endsWith(".patch"))
-                .toList();
+        try (Stream<Path> files = Files.walk(PATCHES)) {
+            return files.filter(file -> file.toString().endsWith(".patch")).sorted().toList();
+        }
+    }
+
+    /** The runner looks only there, and names its logs after the patches. */
+    @Test
+    void everyPatchHasAnAreaAndAUniqueName() throws IOException {
+        assertThat(patches())
+                .allMatch(patch -> PATCHES.relativize(patch).getNameCount() == 2)
+                .map(Path::getFileName)
+                .doesNotHaveDuplicates();
     }
 
     @ParameterizedTest
