@@ -1,6 +1,7 @@
 package io.walrus.client;
 
 import io.walrus.protocol.ConfigCommand;
+import io.walrus.protocol.internal.TopicOption;
 import java.math.BigDecimal;
 import java.util.Map;
 import java.util.TreeMap;
@@ -25,7 +26,7 @@ public final class TopicOptions {
      * By default, a topic is not compacted.
      */
     public TopicOptions setCompacted(boolean isCompacted) {
-        return set(ConfigCommand.CLEANUP_POLICY, isCompacted ? "compact" : "delete");
+        return set(TopicOption.CLEANUP_POLICY, isCompacted ? "compact" : "delete");
     }
 
     /**
@@ -33,7 +34,7 @@ public final class TopicOptions {
      * is 0.
      */
     public TopicOptions setCompactionLagMillisMin(long millis) {
-        return set(ConfigCommand.COMPACTION_LAG_MILLIS_MIN, Long.toString(millis));
+        return set(TopicOption.COMPACTION_LAG_MILLIS_MIN, Long.toString(millis));
     }
 
     /**
@@ -41,7 +42,7 @@ public final class TopicOptions {
      * max.compaction.lag.ms}). By default, there is no such limit.
      */
     public TopicOptions setCompactionLagMillisMax(long millis) {
-        return set(ConfigCommand.COMPACTION_LAG_MILLIS_MAX, Long.toString(millis));
+        return set(TopicOption.COMPACTION_LAG_MILLIS_MAX, Long.toString(millis));
     }
 
     /**
@@ -49,7 +50,7 @@ public final class TopicOptions {
      * reader that takes longer to reach the end can miss a deletion. The default is one day.
      */
     public TopicOptions setTombstoneRetentionMillis(long millis) {
-        return set(ConfigCommand.TOMBSTONE_MILLIS, Long.toString(millis));
+        return set(TopicOption.TOMBSTONE_MILLIS, Long.toString(millis));
     }
 
     /**
@@ -58,7 +59,7 @@ public final class TopicOptions {
      */
     public TopicOptions setDirtyRatioMin(double ratio) {
         return set(
-                ConfigCommand.DIRTY_RATIO_MIN,
+                TopicOption.DIRTY_RATIO_MIN,
                 Double.isFinite(ratio)
                         ? BigDecimal.valueOf(ratio).toPlainString()
                         : Double.toString(ratio));
@@ -66,7 +67,7 @@ public final class TopicOptions {
 
     /** Sets the age at which a segment is sealed ({@code segment.ms}). */
     public TopicOptions setSegmentMillis(long millis) {
-        return set(ConfigCommand.SEGMENT_MILLIS, Long.toString(millis));
+        return set(TopicOption.SEGMENT_MILLIS, Long.toString(millis));
     }
 
     /**
@@ -74,7 +75,7 @@ public final class TopicOptions {
      * default. Segments that are already compressed stay so.
      */
     public TopicOptions setCompressed(boolean isCompressed) {
-        return set(ConfigCommand.COMPRESSION_TYPE, isCompressed ? "" : "uncompressed");
+        return set(TopicOption.COMPRESSION_TYPE, isCompressed ? "" : "uncompressed");
     }
 
     /**
@@ -84,7 +85,7 @@ public final class TopicOptions {
      * segments remain readable when it is turned off.
      */
     public TopicOptions setTiered(boolean isTiered) {
-        return set(ConfigCommand.REMOTE_STORAGE, Boolean.toString(isTiered));
+        return set(TopicOption.REMOTE_STORAGE, Boolean.toString(isTiered));
     }
 
     /**
@@ -92,7 +93,7 @@ public final class TopicOptions {
      * -1 for no limit.
      */
     public TopicOptions setLocalRetentionMillis(long millis) {
-        return set(ConfigCommand.LOCAL_RETENTION_MILLIS, Long.toString(millis));
+        return set(TopicOption.LOCAL_RETENTION_MILLIS, Long.toString(millis));
     }
 
     /**
@@ -100,7 +101,7 @@ public final class TopicOptions {
      * local.retention.bytes}), or -1 for no limit, which is the default.
      */
     public TopicOptions setLocalRetentionBytes(long bytes) {
-        return set(ConfigCommand.LOCAL_RETENTION_BYTES, Long.toString(bytes));
+        return set(TopicOption.LOCAL_RETENTION_BYTES, Long.toString(bytes));
     }
 
     /** Returns the options that are set, as {@link ConfigCommand} takes them. */
@@ -108,8 +109,8 @@ public final class TopicOptions {
         return Map.copyOf(settings);
     }
 
-    private TopicOptions set(String name, String value) {
-        settings.put(name, value);
+    private TopicOptions set(TopicOption option, String value) {
+        settings.put(option.key(), value);
         return this;
     }
 

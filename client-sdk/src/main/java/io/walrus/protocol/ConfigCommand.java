@@ -1,13 +1,12 @@
 package io.walrus.protocol;
 
+import io.walrus.protocol.internal.TopicOption;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * CONFIG, which changes how all partitions of a topic are compressed, compacted and tiered. The
@@ -37,35 +36,12 @@ public record ConfigCommand(String topic, Map<String, String> settings)
     public static final String LOCAL_RETENTION_MILLIS = "local.retention.ms";
     public static final String LOCAL_RETENTION_BYTES = "local.retention.bytes";
 
-    private static final long TOMBSTONE_MILLIS_DEFAULT = TimeUnit.DAYS.toMillis(1);
     private static final int SHOWN_LENGTH_MAX = 64;
 
-    private record Rule(String expected, Predicate<String> accepts) {}
-
-    private static final Map<String, Rule> RULES =
-            Map.of(
-                    CLEANUP_POLICY,
-                    oneOf("compact", "delete"),
-                    COMPRESSION_TYPE,
-                    oneOf("zstd", "uncompressed"),
-                    TOMBSTONE_MILLIS,
-                    millis(0),
-                    COMPACTION_LAG_MILLIS_MIN,
-                    millis(0),
-                    COMPACTION_LAG_MILLIS_MAX,
-                    millis(1),
-                    SEGMENT_MILLIS,
-                    millis(1),
-                    REMOTE_STORAGE,
-                    oneOf("true", "false"),
-                    LOCAL_RETENTION_MILLIS,
-                    limit("milliseconds"),
-                    LOCAL_RETENTION_BYTES,
-                    limit("bytes"),
-                    DIRTY_RATIO_MIN,
-                    new Rule(
-                            "a number from 0 to 1",
-                            text -> text.matches("0(\\.\\d{1,30})?|1(\\.0{1,30})?")));
+    private static final Map<String, TopicOption> OPTIONS =
+            Stream.of(TopicOption.values())
+                    .filter(option -> option.setBy() == TopicOption.SetBy.ALL)
+                    .collect(Collectors.toUnmodifiableMap(TopicOption::key, option -> option));
 
     public ConfigCommand {
         TopicName.check(topic);
@@ -78,20 +54,13 @@ public record ConfigCommand(String topic, Map<String, String> settings)
 
     /** Returns how long a topic keeps its tombstones, given the settings in its STATE. */
     public static long tombstoneMillisIn(Map<String, ?> settings) {
-        Object text = settings.get(TOMBSTONE_MILLIS);
-        try {
-            return text == null
-                    ? TOMBSTONE_MILLIS_DEFAULT
-                    : Long.parseLong(text.toString().strip());
-        } catch (NumberFormatException notANumber) {
-            return TOMBSTONE_MILLIS_DEFAULT;
-        }
+        return TopicOption.TOMBSTONE_MILLIS.numberIn(settings);
     }
 
     /** Reads settings that are separated by spaces, each as {@code name=value}. */
     static ConfigCommand parse(String topic, String text) {
         var settings = new TreeMap<String, String>();
-        for (String setting : text.split(" ", RULES.size() + 1)) {
+        for (String setting : text.split(" ", OPTIONS.size() + 1)) {
             String[] pair = setting.split("=", 2);
             if (pair.length < 2 || settings.put(pair[0], pair[1]) != null) {
                 throw new IllegalArgumentException(
@@ -108,38 +77,17 @@ public record ConfigCommand(String topic, Map<String, String> settings)
     }
 
     private static void check(String name, String value) {
-        Rule rule = RULES.get(name);
-        if (rule == null) {
+        TopicOption option = OPTIONS.get(name);
+        if (option == null) {
             throw new IllegalArgumentException(
                     "expected one of the settings %s, got %s"
-                            .formatted(new TreeSet<>(RULES.keySet()), shown(name)));
+                            .formatted(new TreeSet<>(OPTIONS.keySet()), shown(name)));
         }
-        if (!value.isEmpty() && !rule.accepts().test(value)) {
+        if (!value.isEmpty() && !option.accepted().accepts(value)) {
             throw new IllegalArgumentException(
-                    "%s must be %s, got %s".formatted(name, rule.expected(), shown(value)));
+                    "%s must be %s, got %s"
+                            .formatted(name, option.accepted().expected(), shown(value)));
         }
-    }
-
-    private static Rule oneOf(String... values) {
-        return new Rule(String.join(" or ", values), List.of(values)::contains);
-    }
-
-    private static Rule limit(String unit) {
-        return new Rule(
-                "a number of " + unit + ", or -1 for no limit",
-                millis(0).accepts().or("-1"::equals));
-    }
-
-    private static Rule millis(long min) {
-        return new Rule(
-                "a number of milliseconds, at least " + min,
-                text -> {
-                    try {
-                        return text.matches("0|[1-9]\\d*") && Long.parseLong(text) >= min;
-                    } catch (NumberFormatException tooLarge) {
-                        return false;
-                    }
-                });
     }
 
     static String shown(String text) {

@@ -10,7 +10,7 @@ import io.walrus.cli.output.TextTable;
 import io.walrus.cli.retention.KeepOptions;
 import io.walrus.cli.retention.RetentionText;
 import io.walrus.protocol.Command;
-import io.walrus.protocol.ConfigCommand;
+import io.walrus.protocol.internal.TopicOption;
 import io.walrus.report.TopicState;
 import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
@@ -70,26 +70,20 @@ final class TopicConfigCommand extends ServerCommand implements Runnable {
     private static void show(WalrusCommand root, ServerConnection connection, String name) {
         TopicState state = connection.state(name);
         Map<String, String> set = state.settings();
-        boolean isCompressed = !"uncompressed".equals(set.get(ConfigCommand.COMPRESSION_TYPE));
+        boolean isCompressed = !TopicOption.COMPRESSION_TYPE.textIn(set).equals("uncompressed");
         boolean isCompacted = state.isCompacted();
         TextTable table = new TextTable().words("OPTION").words("VALUE");
         table.row("compress", isCompressed ? "on" : "off");
-        table.row(
-                "segment-age",
-                time(set, ConfigCommand.SEGMENT_MILLIS, isCompacted ? "7d" : "unlimited"));
+        table.row("segment-age", time(TopicOption.segmentMillisIn(set, isCompacted)));
         table.row("compact", isCompacted ? "on" : "off");
-        table.row("min-compaction-lag", time(set, ConfigCommand.COMPACTION_LAG_MILLIS_MIN, "0s"));
-        table.row(
-                "max-compaction-lag",
-                time(set, ConfigCommand.COMPACTION_LAG_MILLIS_MAX, "unlimited"));
-        table.row("tombstone-retention", time(set, ConfigCommand.TOMBSTONE_MILLIS, "1d"));
-        table.row("min-dirty-ratio", set.getOrDefault(ConfigCommand.DIRTY_RATIO_MIN, "0.5"));
+        table.row("min-compaction-lag", time(TopicOption.COMPACTION_LAG_MILLIS_MIN.numberIn(set)));
+        table.row("max-compaction-lag", time(TopicOption.COMPACTION_LAG_MILLIS_MAX.numberIn(set)));
+        table.row("tombstone-retention", time(TopicOption.TOMBSTONE_MILLIS.numberIn(set)));
+        table.row("min-dirty-ratio", TopicOption.DIRTY_RATIO_MIN.textIn(set));
         if (state.tiers().isPresent()) {
-            long bytes =
-                    Long.parseLong(set.getOrDefault(ConfigCommand.LOCAL_RETENTION_BYTES, "-1"));
+            long bytes = TopicOption.LOCAL_RETENTION_BYTES.numberIn(set);
             table.row("tiered", TiersText.uploadsOf(state).equals("off") ? "off" : "on");
-            table.row(
-                    "keep-local-age", time(set, ConfigCommand.LOCAL_RETENTION_MILLIS, "unlimited"));
+            table.row("keep-local-age", time(TopicOption.LOCAL_RETENTION_MILLIS.numberIn(set)));
             table.row("keep-local-bytes", bytes < 0 ? "unlimited" : ByteSize.text(bytes));
         }
         root.writeLine(table.text());
@@ -101,12 +95,7 @@ final class TopicConfigCommand extends ServerCommand implements Runnable {
         StorageOptions.upgradeWarning(connection).ifPresent(root::note);
     }
 
-    private static String time(Map<String, String> settings, String name, String byDefault) {
-        String text = settings.get(name);
-        if (text == null) {
-            return byDefault;
-        }
-        long millis = Long.parseLong(text);
+    private static String time(long millis) {
         return millis < 0 || millis == Long.MAX_VALUE
                 ? "unlimited"
                 : TimeSpan.text(Duration.ofMillis(millis));

@@ -8,6 +8,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicName;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.segment.retention.RetentionPlan;
+import io.walrus.protocol.internal.TopicOption;
 import io.walrus.report.Consequences;
 import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
@@ -67,8 +68,7 @@ public record EndedGuarantee(Kind kind, String message) {
         }
 
         long lagMillis() {
-            return TopicSettings.number(
-                    topic.settings(), TopicSettings.COMPACTION_LAG_MILLIS_MIN, 0);
+            return TopicOption.COMPACTION_LAG_MILLIS_MIN.numberIn(topic.settings());
         }
 
         long tombstoneMillis() {

@@ -15,6 +15,7 @@ import io.walrus.metadata.RefusalCode;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.protocol.internal.TopicOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -175,8 +176,8 @@ public final class SettingsChange {
 
     /** Version 0.2.0 accepted conflicting lags, and they must not block other changes. */
     private static void checkLags(Map<String, String> current, Map<String, String> wanted) {
-        long min = TopicSettings.number(wanted, COMPACTION_LAG_MILLIS_MIN, 0);
-        long max = TopicSettings.number(wanted, COMPACTION_LAG_MILLIS_MAX, Long.MAX_VALUE);
+        long min = TopicOption.COMPACTION_LAG_MILLIS_MIN.numberIn(wanted);
+        long max = TopicOption.COMPACTION_LAG_MILLIS_MAX.numberIn(wanted);
         boolean isChanged =
                 List.of(COMPACTION_LAG_MILLIS_MIN, COMPACTION_LAG_MILLIS_MAX).stream()
                         .anyMatch(name -> !Objects.equals(current.get(name), wanted.get(name)));

@@ -8,6 +8,7 @@ import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.storage.producer.ProducerHistory;
+import io.walrus.protocol.internal.TopicOption;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -48,8 +49,6 @@ record CompactionPlan(
 
     /** How often to check something that changes without notice, such as a reader's position. */
     static final long POLL_MILLIS = 5_000;
-
-    private static final double DIRTY_RATIO_DEFAULT = 0.5;
 
     /**
      * The inputs of the decision.
@@ -100,8 +99,8 @@ record CompactionPlan(
             return segment.endOffset().orElseThrow() > passes().cleanedOffset();
         }
 
-        long setting(String name, long byDefault) {
-            return TopicSettings.number(topic.settings(), name, byDefault);
+        long setting(TopicOption option) {
+            return option.numberIn(topic.settings());
         }
     }
 
@@ -125,7 +124,7 @@ record CompactionPlan(
                 available.size() < all.size() - 1
                         && next.endOffset().isPresent()
                         && facts.isReadable().test(next);
-        long lag = facts.setting(TopicSettings.COMPACTION_LAG_MILLIS_MIN, 0);
+        long lag = facts.setting(TopicOption.COMPACTION_LAG_MILLIS_MIN);
         for (int at = 0; at < available.size() && lag > 0; at++) {
             long oldEnough = after(facts.size(available.get(at)).newestMillis(), lag);
             if (facts.isDirty(available.get(at)) && oldEnough > facts.nowMillis()) {
@@ -225,7 +224,7 @@ record CompactionPlan(
     }
 
     private static long overdueMillis(Facts facts, SegmentMetadata dirty) {
-        long lag = facts.setting(TopicSettings.COMPACTION_LAG_MILLIS_MAX, Long.MAX_VALUE);
+        long lag = facts.setting(TopicOption.COMPACTION_LAG_MILLIS_MAX);
         return after(facts.size(dirty).oldestMillis(), lag);
     }
 
@@ -249,16 +248,7 @@ record CompactionPlan(
             all += bytes;
             dirty += facts.isDirty(segment) ? bytes : 0;
         }
-        return dirty > all * dirtyRatioMin(facts.topic());
-    }
-
-    private static double dirtyRatioMin(TopicMetadata topic) {
-        String text = topic.settings().get(TopicSettings.DIRTY_RATIO_MIN);
-        try {
-            return text == null ? DIRTY_RATIO_DEFAULT : Double.parseDouble(text);
-        } catch (NumberFormatException notANumber) {
-            return DIRTY_RATIO_DEFAULT;
-        }
+        return dirty > all * TopicOption.DIRTY_RATIO_MIN.ratioIn(facts.topic().settings());
     }
 
     private static long after(long millis, long ageMillis) {

@@ -4,9 +4,9 @@ import io.walrus.metadata.Loss;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
-import io.walrus.metadata.TopicSettings;
 import io.walrus.node.segment.compaction.CompactionPlan.Facts;
 import io.walrus.node.segment.retention.RetentionPlan;
+import io.walrus.protocol.internal.TopicOption;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -50,7 +50,7 @@ final class MergePlan {
     private MergePlan(Facts facts, boolean cleans) {
         this.facts = facts;
         this.cleans = cleans;
-        long ofTopic = facts.setting(TopicSettings.SEGMENT_BYTES, 0);
+        long ofTopic = facts.setting(TopicOption.SEGMENT_BYTES);
         this.bytesMax =
                 Math.min(
                         Math.min(facts.mergedBytesMax(), ofTopic > 0 ? ofTopic : Long.MAX_VALUE),

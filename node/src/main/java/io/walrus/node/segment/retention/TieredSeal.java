@@ -3,8 +3,8 @@ package io.walrus.node.segment.retention;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.TopicSettings;
 import io.walrus.node.storage.write.SegmentLimits;
+import io.walrus.protocol.internal.TopicOption;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -57,9 +57,8 @@ final class TieredSeal {
                         || RetentionPlan.isLargePart(open.entries(), rule.entries());
         long wanted =
                 LongStream.of(
-                                TopicSettings.number(settings, TopicSettings.SEGMENT_MILLIS, -1),
-                                TopicSettings.number(
-                                        settings, TopicSettings.LOCAL_RETENTION_MILLIS, -1),
+                                TopicOption.SEGMENT_MILLIS.numberIn(settings),
+                                TopicOption.LOCAL_RETENTION_MILLIS.numberIn(settings),
                                 rule.ageMillis() > 0 ? rule.ageMillis() / RetentionPlan.PARTS : -1)
                         .filter(limit -> limit >= 0)
                         .reduce(AGE_MILLIS_MAX, Math::min);
@@ -75,8 +74,7 @@ final class TieredSeal {
         int sealed = topic.lastSegment().number() - topic.firstSegment().number();
         long usual =
                 Math.min(
-                        TopicSettings.number(
-                                settings, TopicSettings.SEGMENT_MILLIS, Long.MAX_VALUE),
+                        TopicOption.SEGMENT_MILLIS.numberIn(settings),
                         ageMillis(settings, rule, SegmentSize.EMPTY, sealed, false));
         return ageMillis(settings, rule, SegmentSize.EMPTY, sealed, SegmentLimits.hasBacklog(topic))
                 > usual;
@@ -88,6 +86,6 @@ final class TieredSeal {
     }
 
     private static long localBytesOf(Map<String, String> settings) {
-        return TopicSettings.number(settings, TopicSettings.LOCAL_RETENTION_BYTES, -1);
+        return TopicOption.LOCAL_RETENTION_BYTES.numberIn(settings);
     }
 }

@@ -8,7 +8,6 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TieringCommand;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.TopicSettings;
 import io.walrus.node.segment.Reason;
 import io.walrus.node.segment.retention.FutureDates;
 import io.walrus.node.storage.format.StoredSegment;
@@ -16,6 +15,7 @@ import io.walrus.node.storage.producer.ProducerHistory;
 import io.walrus.node.task.Backoff;
 import io.walrus.node.task.ClusterClock;
 import io.walrus.node.task.JobRunner;
+import io.walrus.protocol.internal.TopicOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
@@ -104,8 +104,8 @@ final class LocalRetention extends JobRunner {
     }
 
     private Plan planFor(TopicMetadata topic) {
-        long millisMax = limitOf(topic, TopicSettings.LOCAL_RETENTION_MILLIS);
-        long bytesMax = limitOf(topic, TopicSettings.LOCAL_RETENTION_BYTES);
+        long millisMax = TopicOption.LOCAL_RETENTION_MILLIS.numberIn(topic.settings());
+        long bytesMax = TopicOption.LOCAL_RETENTION_BYTES.numberIn(topic.settings());
         if (!topic.isTiered() || (millisMax < 0 && bytesMax < 0)) {
             return Plan.waiting(NEVER);
         }
@@ -132,8 +132,8 @@ final class LocalRetention extends JobRunner {
 
     /** Returns the number of the oldest segment that is within half of each local limit. */
     static int firstStaying(TopicMetadata topic, long nowMillis) {
-        long millisMax = limitOf(topic, TopicSettings.LOCAL_RETENTION_MILLIS);
-        long bytesMax = limitOf(topic, TopicSettings.LOCAL_RETENTION_BYTES);
+        long millisMax = TopicOption.LOCAL_RETENTION_MILLIS.numberIn(topic.settings());
+        long bytesMax = TopicOption.LOCAL_RETENTION_BYTES.numberIn(topic.settings());
         long bytes = 0;
         for (int at = topic.segments().size() - 1; at >= 0; at--) {
             SegmentMetadata row = topic.segments().get(at);
@@ -146,10 +146,6 @@ final class LocalRetention extends JobRunner {
             }
         }
         return topic.firstSegment().number();
-    }
-
-    private static long limitOf(TopicMetadata topic, String name) {
-        return TopicSettings.number(topic.settings(), name, -2);
     }
 
     private static Optional<Plan> planForUnheld(ClusterMetadata view, TopicMetadata topic) {

@@ -6,9 +6,9 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentSize;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
+import io.walrus.protocol.internal.TopicOption;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The size and the age at which a topic's own settings end its open segment.
@@ -31,9 +31,6 @@ public record SegmentLimits(long bytesMax, long ageMillisMax) {
      * They are also suspended at this many retained segments, since STATE lists even merged ones.
      */
     public static final int RETAINED_MAX = 100_000;
-
-    /** Kafka's default for {@code segment.ms}, which only a compacted topic needs. */
-    public static final long COMPACTED_AGE_MILLIS_DEFAULT = TimeUnit.DAYS.toMillis(7);
 
     static final SegmentLimits NONE = new SegmentLimits(0, Long.MAX_VALUE);
 
@@ -82,26 +79,19 @@ public record SegmentLimits(long bytesMax, long ageMillisMax) {
             return NONE;
         }
         long age = ageMillisOf(settings);
-        long jitterMax =
-                Math.min(
-                        age,
-                        TopicSettings.number(settings, TopicSettings.SEGMENT_JITTER_MILLIS, 0));
+        long jitterMax = Math.min(age, TopicOption.SEGMENT_JITTER_MILLIS.numberIn(settings));
         // The jitter must differ between partitions, and stay the same for one segment.
         long scattered = (topic.id() * 31 + topic.lastSegment().number()) * 0x9e3779b97f4a7c15L;
         return new SegmentLimits(
-                TopicSettings.number(settings, TopicSettings.SEGMENT_BYTES, 0),
+                TopicOption.SEGMENT_BYTES.numberIn(settings),
                 jitterMax > 0 ? age - Math.floorMod(scattered, jitterMax) : age);
     }
 
     private static long ageMillisOf(Map<String, String> settings) {
-        return TopicSettings.isCompactionEnabled(settings)
-                ? Math.min(
-                        TopicSettings.number(
-                                settings,
-                                TopicSettings.SEGMENT_MILLIS,
-                                COMPACTED_AGE_MILLIS_DEFAULT),
-                        TopicSettings.number(
-                                settings, TopicSettings.COMPACTION_LAG_MILLIS_MAX, Long.MAX_VALUE))
-                : TopicSettings.number(settings, TopicSettings.SEGMENT_MILLIS, Long.MAX_VALUE);
+        boolean compacts = TopicSettings.isCompactionEnabled(settings);
+        long ageMillis = TopicOption.segmentMillisIn(settings, compacts);
+        return compacts
+                ? Math.min(ageMillis, TopicOption.COMPACTION_LAG_MILLIS_MAX.numberIn(settings))
+                : ageMillis;
     }
 }

@@ -12,11 +12,11 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.PartitionCommand;
 import io.walrus.metadata.RetentionRule;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.TopicSettings;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.spi.KafkaOptions;
 import io.walrus.node.operation.topic.SettingsChange;
+import io.walrus.protocol.internal.TopicOption;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -172,13 +172,22 @@ final class ConfigApis {
                                 fixed("default.replication.factor", INT, replicas),
                                 fixed("delete.topic.enable", BOOLEAN, true),
                                 fixed("log.cleaner.enable", BOOLEAN, true),
-                                fixed("log.cleanup.policy", LIST, "delete"),
+                                fixed(
+                                        "log.cleanup.policy",
+                                        LIST,
+                                        TopicOption.CLEANUP_POLICY.byDefault()),
                                 fixed(
                                         "log.message.timestamp.after.max.ms",
                                         LONG,
-                                        TopicSettings.TIMESTAMP_AFTER_MILLIS_DEFAULT),
-                                fixed("log.message.timestamp.before.max.ms", LONG, Long.MAX_VALUE),
-                                fixed("log.message.timestamp.type", STRING, "CreateTime"),
+                                        TopicOption.TIMESTAMP_AFTER_MILLIS_MAX.byDefault()),
+                                fixed(
+                                        "log.message.timestamp.before.max.ms",
+                                        LONG,
+                                        TopicOption.TIMESTAMP_BEFORE_MILLIS_MAX.byDefault()),
+                                fixed(
+                                        "log.message.timestamp.type",
+                                        STRING,
+                                        TopicOption.TIMESTAMP_TYPE.byDefault()),
                                 fixed(
                                         "log.retention.bytes",
                                         LONG,

@@ -18,6 +18,7 @@ import io.walrus.node.adapter.spi.KafkaOptions;
 import io.walrus.node.operation.topic.SettingsChange;
 import io.walrus.node.storage.write.SegmentLimits;
 import io.walrus.node.task.EscapingLogger;
+import io.walrus.protocol.internal.TopicOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +65,6 @@ final class TopicConfigs {
             "the node's --rebalance-rate limits the copying of segments";
     private static final int SHOWN_LENGTH_MAX = 200;
     private static final int LOGGED_TOPICS_MAX = 10;
-    private static final long DAY_MILLIS = 86_400_000;
     private static final Validator ANY = (name, value) -> {};
 
     /** Why some values of a config do not take effect, or not fully. */
@@ -85,14 +85,16 @@ final class TopicConfigs {
         addRulesForProducers(options, recordBytesMax);
         addTiering();
         addIgnored();
+        for (TopicOption option : TopicOption.values()) {
+            if (!rows.containsKey(option.key())) {
+                throw new IllegalStateException("describe the topic option " + option + " here");
+            }
+        }
     }
 
     private void addRetentionAndSegments(KafkaOptions options) {
         applied(
-                CLEANUP_POLICY,
-                LIST,
-                "delete",
-                ValidList.in("compact", "delete"),
+                TopicOption.CLEANUP_POLICY,
                 "With 'delete', the retention limits apply. With 'compact', a record needs a key, and only the latest record of each key is kept.");
         applied(
                 RETENTION_MS,
@@ -113,68 +115,43 @@ final class TopicConfigs {
                         + SegmentLimits.RETAINED_MAX
                         + " segments.";
         applied(
-                TopicSettings.SEGMENT_BYTES,
-                INT,
+                TopicOption.SEGMENT_BYTES,
                 Math.min(options.segmentBytesMax(), Integer.MAX_VALUE),
-                atLeast(1 << 20),
                 "The uncompressed size at which a segment is rolled over." + whileFew);
         applied(
-                TopicSettings.SEGMENT_MILLIS,
-                LONG,
-                Long.MAX_VALUE,
-                atLeast(1),
+                TopicOption.SEGMENT_MILLIS,
                 "The age at which a segment is rolled over." + whileFew);
         applied(
-                TopicSettings.SEGMENT_JITTER_MILLIS,
-                LONG,
-                0,
-                atLeast(0),
+                TopicOption.SEGMENT_JITTER_MILLIS,
                 "The most that is subtracted from segment.ms, so that partitions roll over at different times.");
     }
 
     private void addCompressionAndCompaction() {
         applied(
-                TopicSettings.COMPRESSION_TYPE,
-                STRING,
-                "producer",
-                ValidString.in("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"),
+                TopicOption.COMPRESSION_TYPE,
                 "With 'uncompressed', sealed segments are left as they are, and consumers receive records uncompressed. Otherwise, sealed segments are compressed with zstd. Naming a codec declares that all consumers can read it.");
         shortfalls.put(
                 TopicSettings.COMPRESSION_TYPE,
                 new Shortfall(Set.of("gzip", "snappy", "lz4")::contains, OWN_CODEC));
         applied(
-                TopicSettings.TOMBSTONE_MILLIS,
-                LONG,
-                DAY_MILLIS,
-                atLeast(0),
+                TopicOption.TOMBSTONE_MILLIS,
                 "How long a tombstone stays after it was first compacted.");
         applied(
-                TopicSettings.COMPACTION_LAG_MILLIS_MIN,
-                LONG,
-                0,
-                atLeast(0),
+                TopicOption.COMPACTION_LAG_MILLIS_MIN,
                 "How long a record is safe from compaction.");
         applied(
-                TopicSettings.COMPACTION_LAG_MILLIS_MAX,
-                LONG,
-                Long.MAX_VALUE,
-                atLeast(1),
+                TopicOption.COMPACTION_LAG_MILLIS_MAX,
                 "The age at which a record makes compaction start, even in the open segment.");
         applied(
-                TopicSettings.DIRTY_RATIO_MIN,
-                DOUBLE,
-                0.5,
-                between(0, 1),
+                TopicOption.DIRTY_RATIO_MIN,
                 "The share of a partition that must be uncompacted for compaction to start.");
     }
 
     private void addRulesForProducers(KafkaOptions options, int recordBytesMax) {
         String limit = "a batch may have at most " + recordBytesMax + " bytes after decompression";
         applied(
-                TopicSettings.MESSAGE_BYTES_MAX,
-                INT,
+                TopicOption.MESSAGE_BYTES_MAX,
                 options.messageBytesDefault(),
-                atLeast(0),
                 "The maximum size of a batch as it is sent. Unless this is set, a larger batch of smaller records is accepted too. In any case, "
                         + limit
                         + ".");
@@ -182,28 +159,16 @@ final class TopicConfigs {
                 TopicSettings.MESSAGE_BYTES_MAX,
                 new Shortfall(bytes -> isAbove(bytes, recordBytesMax), limit));
         applied(
-                TopicSettings.TIMESTAMP_TYPE,
-                STRING,
-                "CreateTime",
-                ValidString.in("CreateTime", "LogAppendTime"),
+                TopicOption.TIMESTAMP_TYPE,
                 "Whether a record keeps the timestamp of its producer, or gets the time of its append.");
         applied(
-                TopicSettings.TIMESTAMP_BEFORE_MILLIS_MAX,
-                LONG,
-                Long.MAX_VALUE,
-                atLeast(0),
+                TopicOption.TIMESTAMP_BEFORE_MILLIS_MAX,
                 "How far the timestamp of a record may be in the past.");
         applied(
-                TopicSettings.TIMESTAMP_AFTER_MILLIS_MAX,
-                LONG,
-                TopicSettings.TIMESTAMP_AFTER_MILLIS_DEFAULT,
-                atLeast(0),
+                TopicOption.TIMESTAMP_AFTER_MILLIS_MAX,
                 "How far the timestamp of a record may be in the future.");
         applied(
-                TopicSettings.IN_SYNC_REPLICAS_MIN,
-                INT,
-                1,
-                atLeast(1),
+                TopicOption.IN_SYNC_REPLICAS_MIN,
                 "How many replicas must be live for a batch with acks=all. A batch is always acknowledged once a majority has it.");
     }
 
@@ -213,28 +178,16 @@ final class TopicConfigs {
 
     private void addTiering() {
         applied(
-                TopicSettings.REMOTE_STORAGE,
-                BOOLEAN,
-                false,
-                ANY,
+                TopicOption.REMOTE_STORAGE,
                 "Whether sealed segments are uploaded, if the cluster has an object store and the topic is not compacted.");
         applied(
-                TopicSettings.REMOTE_COPY_DISABLED,
-                BOOLEAN,
-                false,
-                ANY,
+                TopicOption.REMOTE_COPY_DISABLED,
                 "Whether uploading and offloading are paused. Offloaded records remain readable.");
         applied(
-                TopicSettings.LOCAL_RETENTION_MILLIS,
-                LONG,
-                -2,
-                atLeast(-2),
+                TopicOption.LOCAL_RETENTION_MILLIS,
                 "The age at which an uploaded segment leaves the nodes. A negative value sets no local limit.");
         applied(
-                TopicSettings.LOCAL_RETENTION_BYTES,
-                LONG,
-                -2,
-                atLeast(-2),
+                TopicOption.LOCAL_RETENTION_BYTES,
                 "The local size of a partition above which uploaded segments leave the nodes. A negative value sets no local limit.");
     }
 
@@ -262,6 +215,39 @@ final class TopicConfigs {
                 false,
                 ANY,
                 "only an operator can give up acknowledged records");
+    }
+
+    private void applied(TopicOption option, String documentation) {
+        applied(option, option.byDefault(), documentation);
+    }
+
+    /**
+     * @param byDefault what applies on this node if the option is not set
+     */
+    private void applied(TopicOption option, Object byDefault, String documentation) {
+        String name = option.key();
+        TopicOption.Values values = option.accepted();
+        if (values instanceof TopicOption.Millis millis) {
+            applied(name, LONG, byDefault, atLeast(millis.min()), documentation);
+        } else if (values instanceof TopicOption.Count count) {
+            applied(name, INT, byDefault, atLeast(count.min()), documentation);
+        } else if (values instanceof TopicOption.Limit) {
+            applied(name, LONG, byDefault, atLeast(TopicOption.Limit.UNSET), documentation);
+        } else if (values instanceof TopicOption.Ratio) {
+            applied(name, DOUBLE, byDefault, between(0, 1), documentation);
+        } else if (values instanceof TopicOption.Flag) {
+            applied(name, BOOLEAN, byDefault, ANY, documentation);
+        } else if (values instanceof TopicOption.OneOf one) {
+            applied(
+                    name,
+                    STRING,
+                    byDefault,
+                    ValidString.in(one.words().toArray(String[]::new)),
+                    documentation);
+        } else {
+            String[] words = ((TopicOption.AnyOf) values).words().toArray(String[]::new);
+            applied(name, LIST, byDefault, ValidList.in(words), documentation);
+        }
     }
 
     private void applied(
@@ -344,7 +330,7 @@ final class TopicConfigs {
                         found.add("%s=%s (%s)".formatted(name, shown(value), shortfall.reason()));
                     }
                 });
-        long inSync = TopicSettings.number(set, TopicSettings.IN_SYNC_REPLICAS_MIN, 1);
+        long inSync = TopicOption.IN_SYNC_REPLICAS_MIN.numberIn(set);
         if (Math.min(inSync, replicas) > replicas / 2 + 1) {
             found.add(
                     "%s=%s (that many replicas must be live, but a batch is acknowledged once a majority has it)"
@@ -431,7 +417,7 @@ final class TopicConfigs {
 
     /** Returns whether the cleanup policy allows records to be removed. */
     static boolean deletes(Map<String, String> configs) {
-        return items(configs.getOrDefault(CLEANUP_POLICY, "delete")).contains("delete");
+        return items(TopicOption.CLEANUP_POLICY.textIn(configs)).contains("delete");
     }
 
     /**
@@ -556,9 +542,8 @@ final class TopicConfigs {
                         configOf(rule.bytes()),
                         TopicSettings.SEGMENT_MILLIS,
                         Long.toString(
-                                TopicSettings.isCompacted(set)
-                                        ? SegmentLimits.COMPACTED_AGE_MILLIS_DEFAULT
-                                        : Long.MAX_VALUE),
+                                TopicOption.segmentMillisIn(
+                                        Map.of(), TopicSettings.isCompacted(set))),
                         TopicSettings.IN_SYNC_REPLICAS_MIN,
                         Integer.toString(replicas / 2 + 1));
         List<ConfigValue> values = new ArrayList<>();

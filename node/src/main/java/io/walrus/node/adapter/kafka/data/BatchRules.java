@@ -7,6 +7,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.task.NodeMemory;
+import io.walrus.protocol.internal.TopicOption;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,8 +89,7 @@ record BatchRules(
 
     /** Checks the size of a batch as it was sent, which is after compression. */
     void checkSent(int sentBytes) {
-        long limit =
-                TopicSettings.number(settings, TopicSettings.MESSAGE_BYTES_MAX, Long.MAX_VALUE);
+        long limit = TopicOption.MESSAGE_BYTES_MAX.numberIn(settings);
         if (sentBytes > limit) {
             throw tooLarge(sentBytes, limit);
         }
@@ -164,15 +164,13 @@ record BatchRules(
     }
 
     private long timestampMin() {
-        return nowMillis
-                - TopicSettings.number(
-                        settings, TopicSettings.TIMESTAMP_BEFORE_MILLIS_MAX, Long.MAX_VALUE);
+        return nowMillis - TopicOption.TIMESTAMP_BEFORE_MILLIS_MAX.numberIn(settings);
     }
 
     private long timestampMax() {
         return nowMillis
                 + Math.min(
-                        TopicSettings.timestampAfterMillisMax(settings),
+                        TopicOption.TIMESTAMP_AFTER_MILLIS_MAX.numberIn(settings),
                         Long.MAX_VALUE - nowMillis);
     }
 

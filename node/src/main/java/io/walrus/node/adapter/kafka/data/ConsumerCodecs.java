@@ -10,6 +10,7 @@ import io.walrus.internal.BatchCodec;
 import io.walrus.metadata.TopicSettings;
 import io.walrus.node.adapter.kafka.api.ClientLibrary;
 import io.walrus.node.adapter.kafka.api.KafkaRequest;
+import io.walrus.protocol.internal.TopicOption;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
@@ -59,7 +60,7 @@ record ConsumerCodecs(Set<BatchCodec> certain, Set<BatchCodec> possible) {
         if (TopicSettings.usesAppendTime(settings)) {
             return Set.of();
         }
-        return switch (settings.getOrDefault(TopicSettings.COMPRESSION_TYPE, "producer")) {
+        return switch (TopicOption.COMPRESSION_TYPE.textIn(settings)) {
             case "uncompressed" -> UNCOMPRESSED;
             case "gzip" -> with(GZIP);
             case "snappy" -> with(SNAPPY);

@@ -3,10 +3,10 @@ package io.walrus.node.adapter.kafka.data;
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.TopicSettings;
 import io.walrus.node.adapter.kafka.api.KafkaServices;
 import io.walrus.node.adapter.kafka.api.PartitionReplicas;
 import io.walrus.node.task.Sickness;
+import io.walrus.protocol.internal.TopicOption;
 import java.util.HashSet;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
@@ -18,8 +18,7 @@ final class InSyncReplicas {
 
     /** As in Kafka, a minimum above the replication factor means all replicas. */
     static void require(TopicMetadata partition, KafkaServices services) {
-        long configured =
-                TopicSettings.number(partition.settings(), TopicSettings.IN_SYNC_REPLICAS_MIN, 1);
+        long configured = TopicOption.IN_SYNC_REPLICAS_MIN.numberIn(partition.settings());
         SegmentMetadata segment = partition.lastSegment();
         if (configured <= segment.ackQuorum()) {
             return;
