@@ -103,7 +103,7 @@ public final class WalrusCommandLine {
 
     private static CommandLine complete(
             CommandLine commandLine, WalrusCommand root, CliStreams streams) {
-        configure(commandLine, streams);
+        configure(commandLine, streams, new FailurePrinter(/* isAtPrompt= */ false));
         CommandLine.IExecutionStrategy strategy = commandLine.getExecutionStrategy();
         commandLine.setExecutionStrategy(
                 parsed -> {
@@ -220,7 +220,7 @@ public final class WalrusCommandLine {
      */
     static CommandLine forPrompt(WalrusCommand root, CliStreams streams) {
         CommandLine commandLine = plain(root, streams).addSubcommand(new HelpCommand());
-        configure(commandLine, streams);
+        configure(commandLine, streams, new FailurePrinter(/* isAtPrompt= */ true));
         return commandLine;
     }
 
@@ -261,8 +261,8 @@ public final class WalrusCommandLine {
         return group;
     }
 
-    private static void configure(CommandLine commandLine, CliStreams streams) {
-        FailurePrinter failures = new FailurePrinter();
+    private static void configure(
+            CommandLine commandLine, CliStreams streams, FailurePrinter failures) {
         commandLine
                 .registerConverter(Path.class, text -> path(text, streams))
                 .setCaseInsensitiveEnumValuesAllowed(true)

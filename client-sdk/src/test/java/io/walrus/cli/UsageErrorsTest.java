@@ -39,6 +39,8 @@ class UsageErrorsTest {
                 "topic create t --replication-factor 3 | --replicas",
                 "snapshot prune d --retention 7d | --keep-within",
                 "topic delete t --force | --yes",
+                "REGISTER logs | register",
+                "topic List | list",
                 "register t --retention 7d | 'walrus topic retention TOPIC --keep-age'"
             })
     void guessedOptionLeadsToTheRealOne(String line, String meant) {

@@ -3,6 +3,7 @@ package io.walrus.cli.output;
 import io.walrus.internal.ControlCharacters;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine;
 
 /**
@@ -14,15 +15,23 @@ public final class FailurePrinter
 
     private static final System.Logger LOGGER = System.getLogger("io.walrus.cli");
 
+    private final boolean isAtPrompt;
+
+    /**
+     * @param isAtPrompt whether hints name the prompt's {@code help} instead of {@code --help}
+     */
+    public FailurePrinter(boolean isAtPrompt) {
+        this.isAtPrompt = isAtPrompt;
+    }
+
     @Override
     public int handleParseException(CommandLine.ParameterException failure, String[] arguments) {
         CommandLine command = failure.getCommandLine();
         PrintWriter err = command.getErr();
-        err.println(line(command.getCommandSpec().qualifiedName(), reason(failure)));
-        err.println(
-                "Try '"
-                        + command.getCommandSpec().qualifiedName()
-                        + " --help' for more information.");
+        String name = command.getCommandSpec().qualifiedName();
+        String help = isAtPrompt ? name.replaceFirst("^walrus", "help") : name + " --help";
+        err.println(line(name, reason(failure)));
+        err.println("Try '" + help + "' for more information.");
         err.flush();
         return ExitCode.USAGE;
     }
@@ -84,6 +93,12 @@ public final class FailurePrinter
                         : List.of();
         if (!options.isEmpty()) {
             return options;
+        }
+        // The verbs of the protocol are in capitals.
+        String lowerCase = came.toLowerCase(Locale.ROOT);
+        if (!lowerCase.equals(came)
+                && unmatched.getCommandLine().getSubcommands().containsKey(lowerCase)) {
+            return List.of(lowerCase);
         }
         // What begins otherwise is seldom what was meant.
         int sameChars = came.startsWith("--") ? Math.min(came.length(), "--abc".length()) : 1;

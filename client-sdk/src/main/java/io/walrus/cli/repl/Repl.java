@@ -130,6 +130,10 @@ public final class Repl {
                                     root.note(
                                             "walrus: warning: %s was stored as part of the entry. At the prompt, put accepts only the options for keys, headers, times, nulls and partitions, before the data. Quote the data if this was intended."
                                                     .formatted(option)));
+            if (put.hasUnclosedQuote()) {
+                root.note(
+                        "walrus: warning: the data starts with a quote that is not closed, so the quote was stored as part of the entry. Only a pair of quotes around all the data is removed.");
+            }
             return ExitCode.OK;
         } catch (CliFailure failure) {
             root.note(FailurePrinter.line("put", failure.getMessage()));

@@ -132,6 +132,13 @@ record ReplPut(String topic, List<String> options, @Nullable String data) {
         return data == null ? "" : ReplLine.unquoted(data);
     }
 
+    /** Whether the data starts with a quote that it does not contain again. */
+    boolean hasUnclosedQuote() {
+        return data != null
+                && (data.startsWith("\"") || data.startsWith("'"))
+                && data.indexOf(data.charAt(0), 1) < 0;
+    }
+
     /** The first word of unquoted data that was probably meant as one of these options. */
     Optional<String> optionInData(Set<String> known) {
         return payload().equals(data)

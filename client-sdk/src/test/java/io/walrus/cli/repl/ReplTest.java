@@ -227,6 +227,29 @@ class ReplTest {
     }
 
     @Test
+    void unclosedQuoteIsStoredWithAWarning() {
+        CliRun run = piped("register t\nput t \"open\nput t \"a\",1\nput t 'closed'\nput t it's\n");
+
+        assertThat(log.entries("t"))
+                .extracting(Buffer::toString)
+                .containsExactly("\"open", "\"a\",1", "closed", "it's");
+        assertThat(run.errLines())
+                .filteredOn(line -> !line.equals("OK"))
+                .singleElement()
+                .asString()
+                .contains("a quote that is not closed");
+    }
+
+    @Test
+    void hintsNameTheHelpOfThePrompt() {
+        assertThat(piped("bogus\ntopic create\n").errLines())
+                .filteredOn(line -> line.startsWith("Try"))
+                .containsExactly(
+                        "Try 'help' for more information.",
+                        "Try 'help topic create' for more information.");
+    }
+
+    @Test
     void helpFollowsNestedCommandsInTheShellAndAtThePrompt() {
         assertThat(CliRun.of("help", "group", "take").out()).startsWith("Usage: walrus group take");
         assertThat(piped("help group take\n").out()).startsWith("Usage: walrus group take");
