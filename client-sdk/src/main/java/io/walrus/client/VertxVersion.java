@@ -19,7 +19,7 @@ final class VertxVersion {
     static void requireSupported() {
         if (!FOUND.startsWith(SUPPORTED)) {
             throw new IllegalStateException(
-                    "The Walrus client requires Vert.x 5, but found Vert.x %s. Use Vert.x 5 in this application."
+                    "The Walrus client requires Vert.x 5, but found Vert.x %s. Use Vert.x 5 in this application, or use a Kafka client with the node's Kafka port (--kafka-port)."
                             .formatted(FOUND));
         }
     }

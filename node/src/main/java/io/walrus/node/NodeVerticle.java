@@ -26,6 +26,12 @@ public final class NodeVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
+        int instances = context.getInstanceCount();
+        if (instances > 1) {
+            throw new IllegalArgumentException(
+                    "walrus:node must be deployed with 1 instance, got %s. A node already uses several event loops, so remove setInstances from its deployment; your own verticles may have any number."
+                            .formatted(instances));
+        }
         node = WalrusNode.create(vertx, NodeOptions.fromJson(JsonText.encode(config())));
         return node.start()
                 .onSuccess(

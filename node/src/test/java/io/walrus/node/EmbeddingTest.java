@@ -62,6 +62,16 @@ class EmbeddingTest {
     }
 
     @Test
+    void severalInstancesAreRefusedBeforeAnyFileIsCreated() {
+        var config = JsonObject.of("dataDir", dir.toString(), "clientPort", -1, "raftPort", 0);
+        var options = new DeploymentOptions().setConfig(config).setInstances(4);
+
+        assertThatThrownBy(() -> vertx.deployVerticle("walrus:node", options).await())
+                .hasMessageContainingAll("with 1 instance, got 4", "remove setInstances");
+        assertThat(dir).isEmptyDirectory();
+    }
+
+    @Test
     void requestsOfOneCallerRunInOrder() {
         WalrusNode node = startWithoutPort(draft -> draft.segmentEntriesMax = 50);
         WalrusClient client = node.client();

@@ -83,7 +83,8 @@ class HostClassPathTest {
                                 assertThat(line)
                                         .contains(
                                                 "IllegalStateException",
-                                                "requires Vert.x 5, but found Vert.x 4.5.21"));
+                                                "requires Vert.x 5, but found Vert.x 4.5.21",
+                                                "--kafka-port"));
     }
 
     /** The first version throws from the method that JRaft calls, and the second one lacks it. */

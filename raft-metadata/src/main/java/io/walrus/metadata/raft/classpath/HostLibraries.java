@@ -34,7 +34,8 @@ public final class HostLibraries {
             if (!found.startsWith("5.")) {
                 throw new IllegalStateException(
                         ("A Walrus node requires Vert.x 5, but found Vert.x %s. Use Vert.x 5 in this"
-                                        + " application, or run the node as a separate process.")
+                                        + " application, or run the node as a separate process"
+                                        + " and use a Kafka client with its Kafka port (--kafka-port).")
                                 .formatted(found));
             }
         } catch (IOException e) {

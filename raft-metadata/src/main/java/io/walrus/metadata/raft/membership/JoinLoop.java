@@ -10,6 +10,7 @@ import io.walrus.metadata.raft.transport.PortMessages;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -79,7 +80,8 @@ public final class JoinLoop {
     }
 
     private void answered(PortMessages.JoinReply reply, Throwable failure) {
-        String detail = failure == null ? reasonOf(reply) : failure.getMessage();
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        String detail = cause == null ? reasonOf(reply) : cause.getMessage();
         boolean isLeaderless = failure != null && raftNode.leaderName().isEmpty();
         tellNowAndThen(isLeaderless ? detail + WAY_OUT : detail);
         if (failure == null && reply.stage().equals(PortMessages.JoinReply.COPY)) {
