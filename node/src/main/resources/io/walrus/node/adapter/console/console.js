@@ -1,5 +1,5 @@
 // Shows the view that the address names. A view has an element, update() for a change of its parameters, and stop().
-import {groupList, groupPage, kafkaGroupList, kafkaGroupPage} from './groups.js';
+import {backlog, groupList, groupPage, kafkaGroupList, kafkaGroupPage} from './groups.js';
 import {listenForShortcuts} from './help.js';
 import {byId, el, safe} from './look.js';
 import {segmentList} from './map.js';
@@ -13,6 +13,8 @@ const titled = (title, list) => ({title, create: () => {
   const view = list();
   return {element: el('div', {}, el('h1', {tabIndex: -1}, title), view.element), update: () => view.update(), stop: () => view.stop()};
 }});
+
+const home = {element: overview.element, update() { overview.update(); backlog.restart(); }, stop() { overview.stop(); backlog.stop(); }};
 
 function decoded(part) {
   try { return decodeURIComponent(part); } catch { return part; }
@@ -33,7 +35,7 @@ function route() {
     case 'transactions': return {section: '/transactions', ...titled('Transactions', transactionList)};
     case 'transaction': return {section: '/transactions', title: `Transaction ${number}`, create: () => transactionPage(number)};
     case 'segments': return {section: '/segments', ...titled('Segments', segmentList)};
-    default: return viewer.seesAll ? {section: '/', title: 'Overview', create: () => overview} : {section: '/topics', ...titled('Topics', topicList)};
+    default: return viewer.seesAll ? {section: '/', title: 'Overview', create: () => home} : {section: '/topics', ...titled('Topics', topicList)};
   }
 }
 

@@ -1,9 +1,9 @@
 // The lists and pages of worker groups and of Kafka consumer groups.
 import {actionBar, moveAction, redriveAction} from './actions.js';
-import {heading, PagedList} from './lists.js';
-import {age, badge, column, count, el, empty, facts, fill, link, numeric, table, tiles, total} from './look.js';
+import {heading, PagedList, REFRESH_MILLIS} from './lists.js';
+import {age, badge, byId, column, count, el, empty, facts, failure, fill, link, numeric, problems, table, tiles, total} from './look.js';
 import {nodeName} from './overview.js';
-import {address, topicAddress} from './router.js';
+import {address, api, Poller, topicAddress} from './router.js';
 
 /** Links to the entries of the partition that a row is about. */
 export function partitionLink(row, text = row.partitions > 1 ? `${row.topic}@${row.partition}` : row.topic, values = {}) {
@@ -37,15 +37,36 @@ const COUNTS = [
   numeric('Oldest', row => age(row.oldestMillis)),
 ];
 
+const GROUP_COLUMNS = [column('Group', row => link(address('/group', {topic: row.topic, group: row.group}), row.group)), topicColumn, ...COUNTS, column('Workers', workers)];
+
+const KAFKA_COLUMNS = [column('Group', row => link(address('/kafka-group', {group: row.group}), row.group || '(no name)')), topicColumn,
+  numeric('Lag', row => row.topic ? total(row, 'lag') : '–'), column('State', kafkaState), numeric('Members', row => count(row.memberCount)),
+  numeric('Partitions', row => count(row.partitions)), coordinator];
+
 export const groupList = topic => new PagedList({path: 'groups', values: {topic}, what: 'group', hasLag: true, hint: 'Search groups and topics',
-  none: empty('No groups yet. Create one:', `walrus group create ${topic ?? 'TOPIC'} NAME`),
-  columns: [column('Group', row => link(address('/group', {topic: row.topic, group: row.group}), row.group)), topicColumn, ...COUNTS, column('Workers', workers)]});
+  none: empty('No groups yet. Create one:', `walrus group create ${topic ?? 'TOPIC'} NAME`), columns: GROUP_COLUMNS});
 
 export const kafkaGroupList = topic => new PagedList({path: 'kafka-groups', values: {topic}, what: 'subscription', hasLag: true, hint: 'Search groups and topics',
-  none: empty(topic ? 'No Kafka consumer group reads this topic.' : 'There are no Kafka consumer groups.'),
-  columns: [column('Group', row => link(address('/kafka-group', {group: row.group}), row.group || '(no name)')), topicColumn,
-    numeric('Lag', row => row.topic ? total(row, 'lag') : '–'), column('State', kafkaState), numeric('Members', row => count(row.memberCount)),
-    numeric('Partitions', row => count(row.partitions)), coordinator]});
+  none: empty(topic ? 'No Kafka consumer group reads this topic.' : 'There are no Kafka consumer groups.'), columns: KAFKA_COLUMNS});
+
+const BACKLOG_ROWS = 5;
+const BACKLOGS = [
+  {path: 'groups', title: 'Groups', columns: GROUP_COLUMNS, lagOf: row => (row.waiting ?? 0) + (row.deadLetters ?? 0)},
+  {path: 'kafka-groups', title: 'Kafka groups', columns: KAFKA_COLUMNS, lagOf: row => row.lag ?? 0},
+];
+
+function backlogOf({path, title, columns, lagOf}, answer) {
+  const rows = [...answer.rows].sort((one, other) => Number(lagOf(other)) - Number(lagOf(one))).slice(0, BACKLOG_ROWS);
+  return [problems(answer), rows.length > 0 && el('h3', {}, title), rows.length > 0 && table(columns, rows), answer.total > rows.length && el('p', {className: 'note'},
+    answer.pages > 1 && `Only the first ${answer.rows.length} of ${count(answer.total)} were compared. `, link(address(`/${path}`, {sort: 'lag'}), 'Sort all by lag'))];
+}
+
+/** The overview's groups that are furthest behind. It asks for one page of each list, because sorting all of them asks every coordinator. */
+export const backlog = new Poller(() => Promise.all(BACKLOGS.map(({path}) => api(`cluster/${path}`))),
+  answers => fill(byId('backlog'), answers.every(answer => answer.total === 0 && !answer.problemCount)
+    ? el('p', {className: 'note'}, 'No group reads a topic yet. Readers with a named cursor are listed under ', link(address('/cursors'), 'Cursors'), '.')
+    : answers.flatMap((answer, i) => backlogOf(BACKLOGS[i], answer))),
+  error => fill(byId('backlog'), failure(error)), REFRESH_MILLIS);
 
 function pageWith(top, list, actions) {
   return {element: el('div', {}, ...top, list.element), update: () => list.update(), stop() { list.stop(); actions?.stop(); }};

@@ -100,7 +100,8 @@ export const overview = {
 function draw() {
   if (!state || byId('overview').hidden) return;
   drawCluster(state);
-  drawNode(state.node, state.beat ?? {}, state.cluster.raft);
+  drawNode(state.node, state.beat ?? {});
+  drawRaft(state.cluster);
   drawCharts(state.beat);
   fill(byId('events'), state.events.length === 0 ? empty('No events yet.') : table([
     column('Time', event => clock(event.millis)), column('Event', event => event.kind), column('Topic', event => event.topic),
@@ -127,11 +128,10 @@ function upgradeAdvice({current, possible, older_members: older, waiting}) {
 function drawCluster({cluster, replicas, topicCount, partitionCount, node}) {
   const leader = cluster.raft.leader;
   fill(byId('cluster-tiles'), tiles([
-    [leader ? `${cluster.nodes.filter(one => one.live).length} of ${cluster.nodes.length}` : 'unknown', 'nodes up'],
     [count(topicCount), topicCount === 1 ? 'topic' : 'topics'],
     [count(partitionCount), partitionCount === 1 ? 'partition' : 'partitions'],
+    [leader ? `${cluster.nodes.filter(one => one.live).length} of ${cluster.nodes.length}` : 'unknown', 'nodes up'],
     [count(node.health.segmentsWithTooFewReplicas), 'under-replicated segments'],
-    [levels?.current ?? 'unknown', 'feature level'],
   ]));
   fill(byId('upgrade'), levels?.higher_levels.length > 0 && el('p', {}, upgradeAdvice(levels)));
   fill(byId('replicas'), replicas.sentence);
@@ -151,7 +151,6 @@ function drawCluster({cluster, replicas, topicCount, partitionCount, node}) {
     numeric('Size', one => bytes(own(one).logicalBytes)),
     numeric('Stored', one => bytes(own(one).storedBytes)),
     numeric('Disk free', one => bytes(own(one).freeBytes)),
-    ...(cluster.nodes.some(one => one.replicatedIndex !== undefined) ? [numeric('Raft index', one => count(one.replicatedIndex))] : []),
   ], cluster.nodes));
 }
 
@@ -162,7 +161,7 @@ export function rebalancing({id, pendingBytes, pendingLeaders, movedBytes, waiti
     movedBytes > 0 && `It has received ${bytes(movedBytes)} since it started. `, waitingFor && `Rebalancing on node ${id} is waiting for ${waitingFor}.`);
 }
 
-function drawNode(node, beat, raft) {
+function drawNode(node, beat) {
   fill(byId('node-title'), `This node (node ${node.id})`);
   fill(byId('tiles'), tiles([
     [count(beat.entries), 'entries/s'],
@@ -179,6 +178,11 @@ function drawNode(node, beat, raft) {
     facts([['Data', node.dataDir], ['fsync', node.fsync],
       ['Syncs', `${count(node.log.syncs)}${node.log.failed ? ' (a sync FAILED; check the disk and restart this node)' : ''}`],
       ['Last start', `${dayAndClock(node.startedMillis)}; ${node.recovery.summary}`]]));
-  fill(byId('raft'), facts([['Metadata leader', raft.leader ? `node ${raft.leader}` : 'unknown'], ['This node', raft.role], ['Term', count(raft.term)],
-    ['Last index', count(raft.lastIndex)], ['Applied index', count(raft.appliedIndex)]]));
+}
+
+function drawRaft({raft, nodes}) {
+  const indexes = nodes.filter(one => one.replicatedIndex !== undefined).map(one => `node ${one.id}: ${count(one.replicatedIndex)}`);
+  fill(byId('raft'), facts([['Metadata leader', raft.leader ? `node ${raft.leader}` : 'unknown'], ['This node', raft.role], ['Feature level', levels?.current ?? 'unknown'],
+    ['Term', count(raft.term)], ['Last index', count(raft.lastIndex)], ['Applied index', count(raft.appliedIndex)],
+    ...(indexes.length > 0 ? [['Replicated index', indexes.join('; ')]] : [])]));
 }

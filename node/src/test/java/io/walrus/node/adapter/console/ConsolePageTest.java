@@ -3,10 +3,15 @@ package io.walrus.node.adapter.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.vertx.core.buffer.Buffer;
+import io.walrus.client.Codec;
+import io.walrus.client.TopicGroupOptions;
+import io.walrus.client.WalrusClient;
 import io.walrus.node.NodeFixture;
 import io.walrus.node.RawClient;
 import io.walrus.node.adapter.console.browser.Chromium;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +73,29 @@ class ConsolePageTest {
             assertThat(page)
                     .contains("No topics yet. Create one:")
                     .contains("walrus topic create events");
+        }
+    }
+
+    @Test
+    void overviewLeadsWithTheGroupThatIsFurthestBehind() throws Exception {
+        Chromium browser = Chromium.orSkip(dir, ConsolePageTest.class);
+        try (NodeFixture node =
+                NodeFixture.start(dir.resolve("node"), draft -> draft.httpPort = 0)) {
+            WalrusClient client = node.node().client();
+            for (String name : List.of("idle", "orders")) {
+                var topic = client.topic(name, Codec.string(), Codec.string());
+                topic.create().await();
+                topic.group(name + "-workers").create(new TopicGroupOptions()).await();
+            }
+            client.put("orders", Buffer.buffer("tea")).await();
+
+            assertThat(browser.render(origin(node) + "/?still"))
+                    .containsSubsequence(
+                            ">Backlog<",
+                            ">orders-workers<",
+                            ">idle-workers<",
+                            ">Nodes<",
+                            "Feature level");
         }
     }
 
