@@ -26,6 +26,10 @@ public final class LeaseKeeper {
     private volatile PortMessages.GroupStatus standing = PortMessages.GroupStatus.UNKNOWN;
     private final Standstill standstill = new Standstill();
     private final LateHeartbeats late = new LateHeartbeats();
+
+    /** When the heartbeat was sent whose answer is in {@link #standing}. */
+    private long standingSentNanos;
+
     private long requiredVersion;
     private boolean wasAnswered;
     private boolean isStuck;
@@ -50,7 +54,11 @@ public final class LeaseKeeper {
 
     /** The leader's answer to the heartbeat that was sent at that time. */
     void answered(long sentNanos, PortMessages.HeartbeatReply reply) {
-        standing = ShortStanding.merge(standing, reply.standing());
+        // A former leader's answer can arrive after that of its successor.
+        if (!wasAnswered || sentNanos - standingSentNanos >= 0) {
+            standing = ShortStanding.merge(standing, reply.standing());
+            standingSentNanos = sentNanos;
+        }
         wasAnswered = true;
         ended(sentNanos);
         if (reply.granted()) {

@@ -11,6 +11,7 @@ import io.walrus.metadata.raft.replication.PublishedView;
 import io.walrus.metadata.raft.replication.StateHashes;
 import io.walrus.metadata.raft.transport.PortMessages;
 import java.util.List;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** The holder's deadline, with a clock turned by hand. */
@@ -38,6 +39,23 @@ final class LeaseKeeperTest {
         lease.answered(nowNanos - 300 * MILLI, reply(true, 0));
         lease.answered(nowNanos + 50 * MILLI, reply(false, 0));
         assertThat(lease.deadlineNanos()).isEqualTo(nowNanos + 900 * MILLI);
+    }
+
+    @Test
+    void lateAnswerOfAFormerLeaderKeepsTheLiveNodes() {
+        lease.answered(nowNanos, replyListing(List.of(2, 3)));
+        lease.answered(nowNanos - 300 * MILLI, replyListing(List.of(1)));
+        assertThat(lease.standing().live()).containsExactly(2, 3);
+
+        lease.answered(nowNanos + MILLI, replyListing(List.of(1, 2, 3)));
+        assertThat(lease.standing().live()).containsExactly(1, 2, 3);
+    }
+
+    private static PortMessages.HeartbeatReply replyListing(List<Integer> live) {
+        var standing =
+                new PortMessages.GroupStatus(
+                        live.get(0), List.of("voter"), List.of(), live, new TreeMap<>());
+        return new PortMessages.HeartbeatReply(false, "", 0, standing, List.of());
     }
 
     @Test
