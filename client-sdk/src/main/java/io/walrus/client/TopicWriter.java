@@ -12,6 +12,7 @@ import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.TopicRecord;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A write stream that appends entries to a topic. Its write queue is measured in bytes, and holds
@@ -57,6 +58,9 @@ public final class TopicWriter implements WriteStream<Buffer> {
 
     /** What waits for more to share its request; null if nothing does. */
     private WriterBatch gathering;
+
+    /** What closing would wait for; null if nothing. */
+    private @Nullable Awaited awaited;
 
     /** The queue was full, and the drain handler has not run since. */
     private boolean owesDrain;
@@ -147,17 +151,7 @@ public final class TopicWriter implements WriteStream<Buffer> {
     }
 
     private void sendSoon(WriterBatch begun) {
-        StreamHook flush =
-                StreamHook.of(
-                        context,
-                        client,
-                        "writer to " + topic,
-                        () -> {
-                            sendIfGathering(begun);
-                            return begun.future();
-                        });
-        flush.register();
-        begun.future().onComplete(settled -> flush.cancel());
+        awaitAtClose(begun);
         if (options.getLingerMillis() == 0) {
             Contexts.post(context, () -> sendIfGathering(begun));
             return;
@@ -165,6 +159,56 @@ public final class TopicWriter implements WriteStream<Buffer> {
         long timer =
                 Contexts.after(context, options.getLingerMillis(), () -> sendIfGathering(begun));
         begun.future().onComplete(settled -> vertx.cancelTimer(timer));
+    }
+
+    /** Makes closing send this batch, and wait for it. */
+    private void awaitAtClose(WriterBatch batch) {
+        Awaited joined;
+        boolean isFirst;
+        synchronized (this) {
+            isFirst = awaited == null;
+            joined = isFirst ? new Awaited() : awaited;
+            awaited = joined;
+            joined.batches++;
+        }
+        if (isFirst) {
+            joined.hook.register();
+        }
+        batch.future().onComplete(settled -> joined.remove());
+    }
+
+    /** The unanswered batches of a busy writer share one hook. The writer's lock guards it. */
+    private final class Awaited {
+        private final Promise<Void> answered = Promise.promise();
+        private final StreamHook hook =
+                StreamHook.of(context, client, "writer to " + topic, this::stop);
+        private int batches;
+
+        /** A later batch gets a hook of its own, so that it cannot prolong this wait. */
+        private Future<?> stop() {
+            synchronized (TopicWriter.this) {
+                detach();
+                flush();
+            }
+            return answered.future();
+        }
+
+        private void remove() {
+            synchronized (TopicWriter.this) {
+                if (--batches > 0) {
+                    return;
+                }
+                detach();
+            }
+            hook.cancel();
+            answered.complete();
+        }
+
+        private void detach() {
+            if (awaited == this) {
+                awaited = null;
+            }
+        }
     }
 
     private synchronized void sendIfGathering(WriterBatch batch) {
