@@ -54,7 +54,11 @@ final class PartitionRuns {
     /** The view that all runs agree with, if there is one. */
     private @Nullable TopicMetadata followed;
 
-    /** Whether the latest scan has stopped before the end of the partition. */
+    /**
+     * Whether the latest scan has stopped before the end of the partition. Any reader that reaches
+     * the end clears it, which at worst costs some early merges. A flag for each reader would stay
+     * set if that reader gave up, and would then postpone the merges for good.
+     */
     private volatile boolean isScanning;
 
     /** How often an operator had dropped the index when these runs were made. */
