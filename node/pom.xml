@@ -601,7 +601,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Copies the README and the manual, and adapts their links to the layout of the archive. -->
+      <!-- Copies the README and the manual, and adapts their links and commands to the layout of the archive. -->
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
@@ -620,6 +620,18 @@
                   <fileset dir="docs" />
                 </copy>
                 <replace file="${manual}/README.md" token="](node/" value="](" encoding="UTF-8" />
+                <!-- The archive needs no build, and has the jar at its top. -->
+                <loadfile property="readme.start" srcFile="src/main/assembly/readme-start.txt" encoding="UTF-8">
+                  <filterchain>
+                    <expandproperties />
+                  </filterchain>
+                </loadfile>
+                <replaceregexp file="${manual}/README.md" match="&lt;!-- build .* /build --&gt;\R" replace="${readme.start}"
+                               flags="s" encoding="UTF-8" />
+                <replace dir="${manual}" includes="README.md,docs/develop/*.md" encoding="UTF-8">
+                  <replacefilter token="/node/target" value="" />
+                  <replacefilter token="node/target/" value="" />
+                </replace>
                 <!-- The attribute "up" leads from the pages to the directory of this module. -->
                 <macrodef name="relink">
                   <attribute name="pages" />

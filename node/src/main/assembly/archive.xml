@@ -54,6 +54,7 @@
       <includes>
         <include>README.md</include>
         <include>pom.xml</include>
+        <include>replicas/*</include>
         <include>src/**</include>
       </includes>
       <fileMode>0644</fileMode>

@@ -114,6 +114,29 @@ class ArchiveTest {
     }
 
     @Test
+    void readmeHasCommandsForTheArchive() throws IOException {
+        String readme = Files.readString(home.resolve("README.md"));
+        assertThat(readme)
+                .contains("\n./walrus demo\n", "java -cp walrus.jar Mailer.java")
+                .contains("walrus-client-" + System.getProperty("walrus.version") + "-javadoc.jar")
+                .doesNotContain("mvn ", "node/target");
+
+        String setPath =
+                readme.lines()
+                        .filter(line -> line.startsWith("export PATH"))
+                        .findFirst()
+                        .orElseThrow();
+        WalrusJar.Result found =
+                run(
+                        Map.of(),
+                        "sh",
+                        "-c",
+                        "cd \"$0\"; " + setPath + "; cd /; walrus --version",
+                        home.toString());
+        assertThat(found.out()).as(found.err()).startsWith("walrus ");
+    }
+
+    @Test
     void whatAServerNeedsIsInside() throws IOException {
         assertThat(home.resolve("LICENSE")).isNotEmptyFile();
         assertThat(home.resolve("deploy/compose/compose.yaml")).isNotEmptyFile();
