@@ -7,6 +7,8 @@
   <logger name="io.walrus.example" level="INFO" />
   <!-- The Raft library is verbose. -->
   <logger name="com.alipay" level="ERROR" />
+  <!-- This reports every attempt to reach a node that is down. Walrus has its own warning. -->
+  <logger name="com.alipay.sofa.jraft.rpc.impl.AbstractClientService" level="OFF" />
   <root level="WARN">
     <appender-ref ref="console" />
   </root>

@@ -1,6 +1,7 @@
 package io.walrus.example;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.vertx.core.Future;
 import io.vertx.ext.web.handler.HttpException;
@@ -20,6 +21,19 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class OrdersTest {
 
     private static final int ORDERS = 10;
+
+    @Test
+    void orderIsShippedOnlyOnce(WalrusClient client) {
+        var events = client.topic("orders", Codec.string(), Codec.json(OrderEvent.class));
+        events.create().await();
+        var orders = new Orders(events);
+
+        orders.place("17", "tea", 2).await();
+        orders.ship("17").await();
+
+        var refusal = assertThrows(HttpException.class, () -> orders.ship("17").await());
+        assertEquals(409, refusal.getStatusCode());
+    }
 
     @Test
     void racingInstancesNeverBothShipAndCancelAnOrder(WalrusClient client) {
