@@ -88,7 +88,7 @@ final class ConsumeRun {
                                 throw new IllegalStateException(
                                         "topic "
                                                 + topic
-                                                + " went on at another entry than "
+                                                + " resumed at another entry than "
                                                 + taken[topic]
                                                 + " after reopening");
                             }

@@ -9,7 +9,7 @@ import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 
 /**
- * Opens what an earlier child left, and tells how long that took and how much heap it holds; then
+ * Opens what an earlier child left, and reports how long that took and how much heap it holds; then
  * checks every count.
  */
 final class OpenRun {

@@ -145,7 +145,7 @@ final class ArtemisKind implements EngineKind {
             SequentialFileFactory factory = factory(directory);
             factory.start();
             journal = journal(factory);
-            // One growing set of live records, as a broker whose consumers are away: nothing to
+            // One growing set of live records, as a broker whose consumers are down: nothing to
             // compact.
             journal.setAutoReclaim(false);
             journal.start();

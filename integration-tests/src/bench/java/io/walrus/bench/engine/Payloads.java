@@ -5,9 +5,9 @@ import java.util.SplittableRandom;
 /**
  * The entries of a run: by default 500 to 1,024 pseudo-random bytes, the same for all engines.
  *
- * <p>A pool that stays in the cache, so that making entries costs nobody anything; which one is the
- * n-th of a topic is a function of topic and n, so that a reader can check every byte without
- * keeping a copy. Safe for all threads; nobody writes to the arrays.
+ * <p>The pool stays in the cache, so making entries costs nothing. A topic and a number determine
+ * an entry, so a reader can check every byte without keeping a copy. Thread-safe, because the
+ * arrays are never written again.
  */
 public final class Payloads {
     public static final int BYTES_MIN = 500;

@@ -17,8 +17,8 @@ import java.util.function.LongConsumer;
  */
 final class Load {
     /**
-     * What one thread does: prepares, starts the clock, works until the deadline and tells how much
-     * it has done since it last told.
+     * What one thread does: prepares, starts the clock, works until the deadline and reports its
+     * progress.
      */
     @FunctionalInterface
     interface Work {

@@ -57,7 +57,7 @@ final class PartitionRuns {
     /**
      * Whether the latest scan has stopped before the end of the partition. Any reader that reaches
      * the end clears it, which at worst costs some early merges. A flag for each reader would stay
-     * set if that reader gave up, and would then postpone the merges for good.
+     * set if that reader gave up, and would then postpone the merges forever.
      */
     private volatile boolean isScanning;
 
