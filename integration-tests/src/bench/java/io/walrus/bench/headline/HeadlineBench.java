@@ -32,7 +32,7 @@ public final class HeadlineBench {
               --list           print the command of each part
               --report         measure nothing, and use the saved results
               --baseline DIR   add the Walrus of this built checkout as a competitor; repeatable
-              --rounds N       this many rounds in each part, at least 3 (3 to 5)
+              --rounds N       this many rounds in each part, at least 3 (3 to 11)
               --dir DIR        where the servers store their data (target/bench-data)
               --results DIR    where the samples and the summary go (target/bench-results)
               --quick          a smoke test, which writes a copy of the page beside its results

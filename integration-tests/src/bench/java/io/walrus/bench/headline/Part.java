@@ -56,10 +56,11 @@ enum Part {
             "engine --rows read-back --engines walrus,chronicle --no-references",
             "--rounds 3 --seconds 1 --warmup 2 --fill-mib 512 --warm-gib 0",
             2),
+    /** A round's ratio varies by a factor of three, so this part needs more rounds. */
     ENGINE_SCAN(
             "engine --rows scan-cost",
-            "--rounds 3 --seconds 1 --warmup 1.5 --fill-mib 400 --warm-gib 0",
-            2),
+            "--rounds 11 --seconds 1 --warmup 1.5 --fill-mib 400 --warm-gib 0",
+            4),
     ENGINE_DURABLE(
             "engine --rows small-appends", "--rounds 3 --seconds 1 --warmup 2 --warm-gib 1", 3);
 
